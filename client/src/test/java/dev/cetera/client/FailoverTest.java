@@ -1,10 +1,10 @@
 package dev.cetera.client;
 
+import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.api.Refusal;
-import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import io.grpc.Status;
 import java.io.IOException;
@@ -36,8 +36,7 @@ class FailoverTest {
     }
 
     private static void awaitConnected(Client client) {
-        Await.await(
-                "all are connected", TIMEOUT, () -> client.connectedEndpoints().equals(client.endpoints()));
+        await("all are connected", TIMEOUT, () -> client.connectedEndpoints().equals(client.endpoints()));
     }
 
     private static void setEndpoints(Client client, FakeMember first, FakeMember second) {
@@ -60,8 +59,7 @@ class FailoverTest {
         assertThat(healthy.callCount("Put")).isEqualTo(6);
 
         partitioned.leaderless = false;
-        Await.await(
-                "it is used again", TIMEOUT, () -> client.kv().get("k").header().memberId() == 1);
+        await("it is used again", TIMEOUT, () -> client.kv().get("k").header().memberId() == 1);
     }
 
     @Test
@@ -73,11 +71,10 @@ class FailoverTest {
         var client = connect(partitioned, healthy);
         var writes =
                 List.of(client.kv().async().put("k", "v"), client.kv().async().put("k", "v"));
-        Await.await(
-                "each has a write", TIMEOUT, () -> partitioned.callCount("Put") == 1 && healthy.callCount("Put") == 1);
+        await("each has a write", TIMEOUT, () -> partitioned.callCount("Put") == 1 && healthy.callCount("Put") == 1);
         healthy.unresponsive.set(false);
         var reads = List.of(client.kv().async().get("k"), client.kv().async().get("k"));
-        Await.await("a read waits", TIMEOUT, () -> partitioned.callCount("Range") == 1);
+        await("a read waits", TIMEOUT, () -> partitioned.callCount("Range") == 1);
 
         partitioned.leaderless = true;
 
@@ -100,15 +97,14 @@ class FailoverTest {
         candidate.blockPuts.set(true);
         var client = connect(candidate);
         var watch = client.watch().begin(KeyRange.of("k"), WatchOption.DEFAULTS);
-        Await.await("the watch is open", TIMEOUT, () -> candidate.callCount("Watch") == 1);
+        await("the watch is open", TIMEOUT, () -> candidate.callCount("Watch") == 1);
         setEndpoints(client, candidate, follower);
         var writes =
                 List.of(client.kv().async().put("k", "v"), client.kv().async().put("k", "v"));
-        Await.await(
-                "each has a write", TIMEOUT, () -> candidate.callCount("Put") == 1 && follower.callCount("Put") == 1);
+        await("each has a write", TIMEOUT, () -> candidate.callCount("Put") == 1 && follower.callCount("Put") == 1);
 
         candidate.leaderless = true;
-        Await.await("several probes have failed", TIMEOUT, () -> candidate.rejectedProbes.get() >= 5);
+        await("several probes have failed", TIMEOUT, () -> candidate.rejectedProbes.get() >= 5);
         candidate.leaderless = false;
         candidate.putResponseLatch.countDown();
 
@@ -142,7 +138,7 @@ class FailoverTest {
         var client = connect(member);
 
         var watch = client.watch().begin(KeyRange.of("k"), WatchOption.DEFAULTS);
-        Await.await("the watch is open", TIMEOUT, () -> member.callCount("Watch") == 1);
+        await("the watch is open", TIMEOUT, () -> member.callCount("Watch") == 1);
         client.kv().put("k", "v");
 
         assertThat(member.leaderRequiredMethods).isEmpty();

@@ -1,11 +1,12 @@
 package dev.cetera.golang;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
-import java.nio.charset.StandardCharsets;
 
 /// Represents Go strings, which may hold any bytes, for user names, role names and passwords.
 ///
@@ -22,15 +23,13 @@ public final class GoString {
     }
 
     public static String of(ByteString bytes) {
-        return bytes.isValidUtf8()
-                ? bytes.toStringUtf8()
-                : INVALID_UTF8_MARKER + bytes.toString(StandardCharsets.ISO_8859_1);
+        return bytes.isValidUtf8() ? bytes.toStringUtf8() : INVALID_UTF8_MARKER + bytes.toString(ISO_8859_1);
     }
 
     public static ByteString bytes(String string) {
         return isValidUtf8(string)
                 ? ByteString.copyFromUtf8(string)
-                : ByteString.copyFrom(string.substring(INVALID_UTF8_MARKER.length()), StandardCharsets.ISO_8859_1);
+                : ByteString.copyFrom(string.substring(INVALID_UTF8_MARKER.length()), ISO_8859_1);
     }
 
     /// Returns valid text for logs and responses, with U+FFFD in place of invalid bytes.

@@ -1,5 +1,6 @@
 package dev.cetera.ca;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -17,7 +18,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -148,8 +148,7 @@ class ClusterCaTest {
     }
 
     private static Path sample(String name) throws Exception {
-        return Path.of(
-                Objects.requireNonNull(ClusterCaTest.class.getResource(name)).toURI());
+        return Path.of(requireNonNull(ClusterCaTest.class.getResource(name)).toURI());
     }
 
     private ClusterCa writeAndRead(ClusterCa ca) throws IOException {

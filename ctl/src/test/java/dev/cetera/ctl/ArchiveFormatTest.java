@@ -2,6 +2,7 @@ package dev.cetera.ctl;
 
 import static dev.cetera.ctl.CommandResult.runCtl;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.exceptionfactory.jagged.x25519.X25519KeyFactory;
@@ -20,7 +21,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
@@ -32,8 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// never be regenerated. The snapshot has `a=1` and `b=1`; revisions 4 to 6 are `a=2`, the delete of `b`, and `c=1`.
 final class ArchiveFormatTest {
     private static Path resource(String name) throws URISyntaxException {
-        return Path.of(Objects.requireNonNull(ArchiveFormatTest.class.getResource(name))
-                .toURI());
+        return Path.of(requireNonNull(ArchiveFormatTest.class.getResource(name)).toURI());
     }
 
     @ParameterizedTest

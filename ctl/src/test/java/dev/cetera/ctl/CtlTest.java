@@ -1,5 +1,6 @@
 package dev.cetera.ctl;
 
+import static dev.cetera.ctl.CommandResult.runCtl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -15,13 +16,13 @@ import org.junit.jupiter.api.io.TempDir;
 class CtlTest {
     @Test
     void versionDefaultsToEtcdctl33() {
-        assertThat(CommandResult.runCtl("version"))
+        assertThat(runCtl("version"))
                 .isEqualTo(new CommandResult(0, "etcdctl version: 3.3.27\nAPI version: 3.3\n", ""));
     }
 
     @Test
     void unknownCommandSuggestsSimilarOnes() {
-        var commandResult = CommandResult.runCtl("l");
+        var commandResult = runCtl("l");
         assertThat(commandResult.code()).isEqualTo(1);
         assertThat(commandResult.err()).startsWith("""
                 Error: unknown command "l" for "ceteractl"
@@ -37,20 +38,20 @@ class CtlTest {
 
     @Test
     void aSubcommandIsSuggestedWithItsGroup() {
-        assertThat(CommandResult.runCtl("doctor").err()).contains("Did you mean this?\n\tcluster doctor\n");
-        assertThat(CommandResult.runCtl("member", "lst").err()).isEqualTo("Did you mean this?\n\tmember list\n");
+        assertThat(runCtl("doctor").err()).contains("Did you mean this?\n\tcluster doctor\n");
+        assertThat(runCtl("member", "lst").err()).isEqualTo("Did you mean this?\n\tmember list\n");
     }
 
     @Test
     void unknownFlagIsReportedBeforeAndAfterTheHelp() {
-        var commandResult = CommandResult.runCtl("get", "--nosuch");
+        var commandResult = runCtl("get", "--nosuch");
         assertThat(commandResult.code()).isEqualTo(1);
         assertThat(commandResult.err()).isEqualTo("Error: unknown flag: --nosuch\n\nError: unknown flag: --nosuch\n");
         assertThat(commandResult.out()).startsWith("NAME:\n\tget - Reads a key or a range of keys\n");
     }
 
     private static void assertFails(int code, String error, String... arguments) {
-        assertThat(CommandResult.runCtl(arguments)).isEqualTo(new CommandResult(code, "", "Error: " + error + "\n"));
+        assertThat(runCtl(arguments)).isEqualTo(new CommandResult(code, "", "Error: " + error + "\n"));
     }
 
     @Test
@@ -87,8 +88,8 @@ class CtlTest {
     @Test
     void trailingCommaInEndpointsIsIgnored() throws IOException {
         var endpoint = closedEndpoint();
-        assertThat(CommandResult.runCtl("get", "a", "--endpoints", endpoint + ",", "--command-timeout=100ms"))
-                .isEqualTo(CommandResult.runCtl("get", "a", "--endpoints", endpoint, "--command-timeout=100ms"));
+        assertThat(runCtl("get", "a", "--endpoints", endpoint + ",", "--command-timeout=100ms"))
+                .isEqualTo(runCtl("get", "a", "--endpoints", endpoint, "--command-timeout=100ms"));
     }
 
     private static String closedEndpoint() throws IOException {
@@ -101,7 +102,7 @@ class CtlTest {
     void snapshotSaveTimesOutOnAnUnreachableEndpoint(@TempDir Path directory) throws IOException {
         var endpoint = closedEndpoint();
         var file = directory.resolve("backup.db").toString();
-        var commandResult = CommandResult.runCtl(
+        var commandResult = runCtl(
                 "snapshot", "save", file, "--endpoints", endpoint, "--dial-timeout=100ms", "--command-timeout=100ms");
         assertThat(commandResult)
                 .isEqualTo(new CommandResult(
@@ -115,7 +116,7 @@ class CtlTest {
     @Test
     void connectionDiagnosisPrecedesTheErrorLine() throws IOException {
         var endpoint = closedEndpoint();
-        var commandResult = CommandResult.runCtl("get", "a", "--endpoints", endpoint, "--command-timeout=100ms");
+        var commandResult = runCtl("get", "a", "--endpoints", endpoint, "--command-timeout=100ms");
         assertThat(commandResult)
                 .isEqualTo(new CommandResult(
                         1,
@@ -126,29 +127,26 @@ class CtlTest {
 
     @Test
     void commandsMayBeAbbreviatedAndFlagsMayAppearAnywhere() {
-        assertThat(CommandResult.runCtl("--hex", "vers", "-w=json").code()).isZero();
-        assertThat(CommandResult.runCtl("lease", "grant", "--help").out()).contains("lease grant - Creates a lease");
+        assertThat(runCtl("--hex", "vers", "-w=json").code()).isZero();
+        assertThat(runCtl("lease", "grant", "--help").out()).contains("lease grant - Creates a lease");
     }
 
     @Test
     void etcdctlApiVariableSelectsTheApiVersion() {
-        assertThat(CommandResult.runCtl(Map.of("ETCDCTL_API", "2"), "--version").out())
-                .endsWith("API version: 2\n");
-        assertThat(CommandResult.runCtl(Map.of("ETCDCTL_API", "5"), "get", "a").err())
-                .isEqualTo("unsupported API version 5\n");
-        assertThat(CommandResult.runCtl(Map.of("ETCDCTL_API", "3"), "version").code())
-                .isZero();
+        assertThat(runCtl(Map.of("ETCDCTL_API", "2"), "--version").out()).endsWith("API version: 2\n");
+        assertThat(runCtl(Map.of("ETCDCTL_API", "5"), "get", "a").err()).isEqualTo("unsupported API version 5\n");
+        assertThat(runCtl(Map.of("ETCDCTL_API", "3"), "version").code()).isZero();
     }
 
     @Test
     void environmentSetsUnsetFlagsAndUnusedVariablesCauseWarnings() {
         var environment = Map.of("ETCDCTL_ENDPOINTS", "", "ETCDCTL_WRITE_OUT", "bogus", "ETCDCTL_FOO", "1");
-        var commandResult = CommandResult.runCtl(environment, "get", "a");
+        var commandResult = runCtl(environment, "get", "a");
         assertThat(commandResult.code()).isEqualTo(4);
         assertThat(commandResult.err())
                 .contains(" W | pkg/flags: unrecognized environment variable ETCDCTL_FOO=1\n")
                 .endsWith("Error: unsupported output format\n");
-        assertThat(CommandResult.runCtl(environment, "get", "a", "-w", "simple", "--endpoints=")
+        assertThat(runCtl(environment, "get", "a", "-w", "simple", "--endpoints=")
                         .err())
                 .contains(
                         "recognized environment variable ETCDCTL_WRITE_OUT, but unused: shadowed by corresponding flag");
@@ -156,8 +154,7 @@ class CtlTest {
 
     @Test
     void debugPrintsTheFlagsButNoPassword() {
-        var commandResult =
-                CommandResult.runCtl("get", "a", "--debug", "--user=root:secret", "--endpoints=", "-w", "json");
+        var commandResult = runCtl("get", "a", "--debug", "--user=root:secret", "--endpoints=", "-w", "json");
         assertThat(commandResult.err())
                 .contains("ETCDCTL_COMMAND_TIMEOUT=5s\n", "ETCDCTL_ENDPOINTS=[]\n", "ETCDCTL_USER=root\n")
                 .contains("ETCDCTL_WRITE_OUT=json\n")
@@ -166,7 +163,7 @@ class CtlTest {
 
     @Test
     void unknownHelpTopicIsReportedWithTheRootHelp() {
-        var commandResult = CommandResult.runCtl("help", "nosuch");
+        var commandResult = runCtl("help", "nosuch");
         assertThat(commandResult.code()).isZero();
         assertThat(commandResult.err()).isEqualTo("Unknown help topic [`nosuch`].");
         assertThat(commandResult.out())

@@ -1,5 +1,6 @@
 package dev.cetera.launcher;
 
+import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.tls.TestCa;
@@ -8,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,9 +45,8 @@ final class DeploymentsTest {
     }
 
     private String serve(String flags, String variables) throws IOException {
-        var environment = words(variables)
-                .map(word -> word.split("=", 2))
-                .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
+        var environment =
+                words(variables).map(word -> word.split("=", 2)).collect(toMap(pair -> pair[0], pair -> pair[1]));
         try (var program = new RunningProgram(words(flags).toList(), environment)) {
             program.awaitOutput("ready to serve client requests");
             return program.output();

@@ -1,10 +1,10 @@
 package dev.cetera.launcher;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.config.CommandLine;
@@ -104,9 +104,7 @@ class ProxyProgramTest {
         try {
             return KVGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(60, TimeUnit.SECONDS)
-                    .put(PutRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("k"))
-                            .build())
+                    .put(PutRequest.newBuilder().setKey(copyFromUtf8("k")).build())
                     .getHeader()
                     .getRevision();
         } finally {

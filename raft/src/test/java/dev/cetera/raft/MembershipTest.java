@@ -1,8 +1,8 @@
 package dev.cetera.raft;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -52,8 +52,7 @@ final class MembershipTest {
     }
 
     private static ConfState confAfter(Membership members, String changes) {
-        return members.with(FakeMember.decodeV2(changes.getBytes(StandardCharsets.UTF_8)))
-                .conf();
+        return members.with(FakeMember.decodeV2(changes.getBytes(UTF_8))).conf();
     }
 
     private static ConfState joint(List<Long> voters, List<Long> learners, List<Long> learnersNext, boolean autoLeave) {

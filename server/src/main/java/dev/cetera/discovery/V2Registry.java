@@ -1,6 +1,7 @@
 package dev.cetera.discovery;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNullElse;
 
 import com.google.gson.Gson;
 import com.google.gson.JsonParseException;
@@ -20,7 +21,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -101,8 +101,7 @@ final class V2Registry implements Registry {
 
     @Override
     public String size() throws IOException, InterruptedException {
-        return Objects.requireNonNullElse(
-                node(body(call(request("/_config/size")))).value(), "");
+        return requireNonNullElse(node(body(call(request("/_config/size")))).value(), "");
     }
 
     @Override
@@ -122,8 +121,8 @@ final class V2Registry implements Registry {
     }
 
     private static Registration registration(Node node) {
-        var key = Objects.requireNonNullElse(node.key(), "");
-        return new Registration(key.substring(key.lastIndexOf('/') + 1), Objects.requireNonNullElse(node.value(), ""));
+        var key = requireNonNullElse(node.key(), "");
+        return new Registration(key.substring(key.lastIndexOf('/') + 1), requireNonNullElse(node.value(), ""));
     }
 
     @Override

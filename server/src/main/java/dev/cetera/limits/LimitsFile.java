@@ -1,5 +1,7 @@
 package dev.cetera.limits;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.protobuf.ByteString;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.logs.Log;
@@ -9,7 +11,6 @@ import java.math.BigDecimal;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,10 +64,7 @@ public final class LimitsFile {
             if (bytes.length > MAX_FILE_BYTES) {
                 throw invalid(path, "larger than 1 MiB");
             }
-            return StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes))
-                    .toString();
+            return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
         } catch (CharacterCodingException _) {
             throw invalid(path, "not UTF-8");
         } catch (AccessDeniedException _) {

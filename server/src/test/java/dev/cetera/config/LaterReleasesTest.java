@@ -1,5 +1,6 @@
 package dev.cetera.config;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -7,7 +8,6 @@ import dev.cetera.config.CommandLine.Outcome;
 import dev.cetera.version.Version;
 import java.io.IOException;
 import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,7 +35,7 @@ final class LaterReleasesTest {
     }
 
     private Outcome.Run readFile(String text) throws IOException {
-        return (Outcome.Run) readFile(text, StandardCharsets.UTF_8);
+        return (Outcome.Run) readFile(text, UTF_8);
     }
 
     private static ReleaseDefaults defaultsAt(String release, Config config) {
@@ -148,13 +148,12 @@ final class LaterReleasesTest {
         assertThat(config.retention())
                 .isEqualTo(new Retention.Period(Duration.ofHours(1).toNanos()));
         assertThat(config.settings().text("initial-cluster-release")).isEqualTo("3.6");
-        assertThat(readFile("initial-cluster-release: 3.9", StandardCharsets.UTF_8))
-                .isInstanceOf(Outcome.Fatal.class);
+        assertThat(readFile("initial-cluster-release: 3.9", UTF_8)).isInstanceOf(Outcome.Fatal.class);
     }
 
     @Test
     void environmentFileIsRejectedAsConfigFile() throws IOException {
-        assertThat(readFile("# [member]\n\nETCD_NAME=\"a\"\n", StandardCharsets.UTF_8))
+        assertThat(readFile("# [member]\n\nETCD_NAME=\"a\"\n", UTF_8))
                 .isInstanceOfSatisfying(
                         Outcome.InvalidConfig.class,
                         invalidConfig -> assertThat(invalidConfig.message())
@@ -209,7 +208,6 @@ final class LaterReleasesTest {
         "watch-progress-notify-interval: 1m, nanoseconds, 60000000000"
     })
     void durationWithUnitErrorSuggestsThePlainNumber(String line, String unit, long number) throws IOException {
-        assertThat(readFile(line, StandardCharsets.UTF_8).toString())
-                .contains("in " + unit + ", without a unit: write " + number);
+        assertThat(readFile(line, UTF_8).toString()).contains("in " + unit + ", without a unit: write " + number);
     }
 }

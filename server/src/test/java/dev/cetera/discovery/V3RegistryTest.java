@@ -1,14 +1,14 @@
 package dev.cetera.discovery;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
+import static dev.cetera.rpc.GrpcRequests.changePasswordRequest;
+import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;
+import static dev.cetera.rpc.GrpcRequests.userAddRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.api.etcdserverpb.AuthEnableRequest;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
-import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
-import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
-import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
@@ -171,14 +171,8 @@ class V3RegistryTest {
             long startRevision = registry.list().revision();
 
             var auth = AuthGrpc.newBlockingStub(service.channel());
-            var _ = auth.userAdd(AuthUserAddRequest.newBuilder()
-                    .setName("root")
-                    .setPassword("secret")
-                    .build());
-            var _ = auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                    .setUser("root")
-                    .setRole("root")
-                    .build());
+            var _ = auth.userAdd(userAddRequest("root", "secret"));
+            var _ = auth.userGrantRole(grantRoleRequest("root", "root"));
             var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
             registry.register(A);
             registry.awaitChange(startRevision);
@@ -188,10 +182,7 @@ class V3RegistryTest {
             var headers = new Metadata();
             headers.put(MetadataKeys.TOKEN, auth.authenticate(login.build()).getToken());
             var _ = auth.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
-                    .userChangePassword(AuthUserChangePasswordRequest.newBuilder()
-                            .setName("root")
-                            .setPassword("secret")
-                            .build());
+                    .userChangePassword(changePasswordRequest("root", "secret"));
 
             assertThat(registry.list().registrations()).containsExactly(A);
             assertThatThrownBy(anonymous::list).isExactlyInstanceOf(IOException.class);

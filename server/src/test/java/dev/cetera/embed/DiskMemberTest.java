@@ -1,10 +1,10 @@
 package dev.cetera.embed;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
-import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.PutResponse;
@@ -57,7 +57,7 @@ final class DiskMemberTest {
 
     private static void put(Node node, String key) throws Exception {
         var callback = new BlockingCallback<PutResponse>();
-        node.put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build(), callback);
+        node.put(PutRequest.newBuilder().setKey(copyFromUtf8(key)).build(), callback);
         callback.await();
     }
 
@@ -81,12 +81,7 @@ final class DiskMemberTest {
             put(node, "c");
             assertThat(metrics.mvcc.keys.value()).isEqualTo(3);
             var deleteCallback = new BlockingCallback<StreamedResponse<DeleteRangeResponse>>();
-            node.deleteRange(
-                    DeleteRangeRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("a"))
-                            .setRangeEnd(ByteString.copyFromUtf8("c"))
-                            .build(),
-                    deleteCallback);
+            node.deleteRange(deleteRangeRequest(copyFromUtf8("a"), copyFromUtf8("c")), deleteCallback);
             deleteCallback.await();
             assertThat(metrics.mvcc.keys.value()).isEqualTo(1);
             assertThat(metrics.mvcc.puts.value()).isEqualTo(4);
@@ -117,9 +112,8 @@ final class DiskMemberTest {
                 @Override
                 public void onCompleted() {}
             });
-            var create = WatchCreateRequest.newBuilder()
-                    .setKey(ByteString.copyFromUtf8("a"))
-                    .setProgressNotify(true);
+            var create =
+                    WatchCreateRequest.newBuilder().setKey(copyFromUtf8("a")).setProgressNotify(true);
             requests.onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
             var notification = progress.get(30, TimeUnit.SECONDS);
             assertThat(notification.getEventsList()).isEmpty();

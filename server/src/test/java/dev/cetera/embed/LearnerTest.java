@@ -1,5 +1,9 @@
 package dev.cetera.embed;
 
+import static dev.cetera.rpc.GrpcRequests.authenticateRequest;
+import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;
+import static dev.cetera.rpc.GrpcRequests.learnerAddRequest;
+import static dev.cetera.rpc.GrpcRequests.userAddRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,13 +11,9 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AuthEnableRequest;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
-import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
-import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
-import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.ClusterGrpc;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
-import dev.cetera.api.etcdserverpb.MemberAddRequest;
 import dev.cetera.api.etcdserverpb.MemberListRequest;
 import dev.cetera.api.etcdserverpb.MemberPromoteRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
@@ -89,11 +89,7 @@ class LearnerTest {
 
     private RunningMember joinLearner() throws Exception {
         var url = freePeerUrl();
-        var _ = ClusterGrpc.newBlockingStub(members.getFirst().channel())
-                .memberAdd(MemberAddRequest.newBuilder()
-                        .addPeerURLs(url)
-                        .setIsLearner(true)
-                        .build());
+        var _ = ClusterGrpc.newBlockingStub(members.getFirst().channel()).memberAdd(learnerAddRequest(url));
         return start(url, "--initial-cluster-state=existing");
     }
 
@@ -160,23 +156,13 @@ class LearnerTest {
         long learnerId = status(joinLearner()).getHeader().getMemberId();
 
         var auth = AuthGrpc.newBlockingStub(follower.channel());
-        var _ = auth.userAdd(AuthUserAddRequest.newBuilder()
-                .setName("root")
-                .setPassword("secret")
-                .build());
-        var _ = auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                .setUser("root")
-                .setRole("root")
-                .build());
+        var _ = auth.userAdd(userAddRequest("root", "secret"));
+        var _ = auth.userGrantRole(grantRoleRequest("root", "root"));
         var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
         var headers = new Metadata();
         headers.put(
                 MetadataKeys.TOKEN,
-                auth.authenticate(AuthenticateRequest.newBuilder()
-                                .setName("root")
-                                .setPassword("secret")
-                                .build())
-                        .getToken());
+                auth.authenticate(authenticateRequest("root", "secret")).getToken());
         var asRoot =
                 ClientInterceptors.intercept(follower.channel(), MetadataUtils.newAttachHeadersInterceptor(headers));
 

@@ -8,6 +8,7 @@ import static dev.cetera.embed.Requests.get;
 import static dev.cetera.embed.Requests.http;
 import static dev.cetera.embed.Requests.nestedTxn;
 import static dev.cetera.embed.Requests.put;
+import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,7 +25,6 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.v3lockpb.LockGrpc;
 import dev.cetera.api.v3lockpb.LockRequest;
 import dev.cetera.config.Config;
-import dev.cetera.testkit.Await;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -115,13 +115,11 @@ class LimitsTest {
             var stop = new AtomicBoolean();
             var writer = CompletableFuture.runAsync(() -> writeAtRandom(member, stop), Thread::startVirtualThread);
             var kv = KVGrpc.newBlockingStub(member.channel());
-            Await.await(
-                    "some writes", TIMEOUT, () -> kv.range(get("x")).getHeader().getRevision() > 100);
+            await("some writes", TIMEOUT, () -> kv.range(get("x")).getHeader().getRevision() > 100);
             writeLimitsFile(quota);
-            Await.await("the limit is loaded", TIMEOUT, () -> metric(member, "cetera_limit_used", "max-keys") >= 0);
+            await("the limit is loaded", TIMEOUT, () -> metric(member, "cetera_limit_used", "max-keys") >= 0);
             long loadRevision = kv.range(get("x")).getHeader().getRevision();
-            Await.await(
-                    "more writes", TIMEOUT, () -> kv.range(get("x")).getHeader().getRevision() > loadRevision + 200);
+            await("more writes", TIMEOUT, () -> kv.range(get("x")).getHeader().getRevision() > loadRevision + 200);
             stop.set(true);
             writer.join();
             awaitExactUsage(member);
@@ -165,7 +163,7 @@ class LimitsTest {
         long size = kvs.stream()
                 .mapToLong(kv -> kv.getKey().size() + kv.getValue().size())
                 .sum();
-        Await.await(
+        await(
                 kvs.size() + " keys of " + size + " bytes",
                 TIMEOUT,
                 () -> metric(member, "cetera_limit_used", "max-keys") == kvs.size()
@@ -220,13 +218,13 @@ class LimitsTest {
         try (var member = start("{address: 127.0.0.1, writes-per-second: 0}")) {
             var kv = KVGrpc.newBlockingStub(member.channel());
             writeLimitsFile("{address: 127.0.0.1}");
-            Await.await("the reload fails", TIMEOUT, () -> metric(member, "cetera_limits_file_valid", "") == 0);
+            await("the reload fails", TIMEOUT, () -> metric(member, "cetera_limits_file_valid", "") == 0);
             assertLimitExceeded(() -> kv.put(put("key", "")), "writes-per-second 0 for address 127.0.0.1");
             assertThat(http(member, "POST /v3beta/kv/put", "{\"key\":\"a2V5\"}"))
                     .contains("limit exceeded");
 
             writeLimitsFile("");
-            Await.await("the reload works", TIMEOUT, () -> metric(member, "cetera_limits_file_valid", "") == 1);
+            await("the reload works", TIMEOUT, () -> metric(member, "cetera_limits_file_valid", "") == 1);
             var _ = kv.put(put("key", ""));
         }
     }
@@ -289,10 +287,9 @@ class LimitsTest {
                     .returns(1L, Load::getWatchEvents);
         }
         try (var member = start(limits)) {
-            Await.await(
-                    "both stores are measured", TIMEOUT, () -> metric(member, "cetera_limit_used", "max-keys") == 2);
+            await("both stores are measured", TIMEOUT, () -> metric(member, "cetera_limit_used", "max-keys") == 2);
             assertThat(http(member, "DELETE /v2/keys/q?recursive=true", "")).startsWith("HTTP/1.1 200");
-            Await.await("the directory is gone", TIMEOUT, () -> metric(member, "cetera_limit_used", "max-keys") == 1);
+            await("the directory is gone", TIMEOUT, () -> metric(member, "cetera_limit_used", "max-keys") == 1);
         }
     }
 }

@@ -1,11 +1,14 @@
 package dev.cetera.embed;
 
+import static dev.cetera.rpc.GrpcRequests.authenticateRequest;
+import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
+import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;
+import static dev.cetera.rpc.GrpcRequests.putRequest;
+import static dev.cetera.rpc.GrpcRequests.userAddRequest;
+
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.AuthEnableRequest;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
-import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
-import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
-import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
@@ -29,7 +32,7 @@ final class Requests {
     }
 
     static PutRequest put(String key, String value) {
-        return PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes(value)).build();
+        return putRequest(bytes(key), bytes(value));
     }
 
     static RangeRequest get(String key) {
@@ -37,10 +40,7 @@ final class Requests {
     }
 
     static DeleteRangeRequest delete(String key, String rangeEnd) {
-        return DeleteRangeRequest.newBuilder()
-                .setKey(bytes(key))
-                .setRangeEnd(bytes(rangeEnd))
-                .build();
+        return deleteRangeRequest(bytes(key), bytes(rangeEnd));
     }
 
     /// Returns a transaction that has the puts in a nested one.
@@ -64,28 +64,16 @@ final class Requests {
     static void enableAuth(Channel channel, String... rootUsers) {
         var auth = AuthGrpc.newBlockingStub(channel);
         for (var user : rootUsers) {
-            var _ = auth.userAdd(AuthUserAddRequest.newBuilder()
-                    .setName(user)
-                    .setPassword(PASSWORD)
-                    .build());
-            var _ = auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                    .setUser(user)
-                    .setRole("root")
-                    .build());
+            var _ = auth.userAdd(userAddRequest(user, PASSWORD));
+            var _ = auth.userGrantRole(grantRoleRequest(user, "root"));
         }
-        var _ = auth.userAdd(AuthUserAddRequest.newBuilder()
-                .setName("guest")
-                .setPassword(PASSWORD)
-                .build());
+        var _ = auth.userAdd(userAddRequest("guest", PASSWORD));
         var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
     }
 
     static String token(Channel channel, String user) {
         return AuthGrpc.newBlockingStub(channel)
-                .authenticate(AuthenticateRequest.newBuilder()
-                        .setName(user)
-                        .setPassword(PASSWORD)
-                        .build())
+                .authenticate(authenticateRequest(user, PASSWORD))
                 .getToken();
     }
 

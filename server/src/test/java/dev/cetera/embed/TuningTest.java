@@ -1,11 +1,11 @@
 package dev.cetera.embed;
 
+import static dev.cetera.rpc.GrpcRequests.userAddRequest;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
-import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
@@ -109,11 +109,7 @@ final class TuningTest {
     void backendBatchLimitTriggersCommitAndBcryptCostIsApplied() throws Exception {
         try (var member =
                 new RunningMember(dir, "--backend-batch-interval=1h", "--backend-batch-limit=1", "--bcrypt-cost=5")) {
-            var _ = AuthGrpc.newBlockingStub(member.channel())
-                    .userAdd(AuthUserAddRequest.newBuilder()
-                            .setName("u")
-                            .setPassword("p")
-                            .build());
+            var _ = AuthGrpc.newBlockingStub(member.channel()).userAdd(userAddRequest("u", "p"));
             Await.await("the hash", Duration.ofSeconds(30), () -> backendText().contains("$2a$05$"));
         }
     }

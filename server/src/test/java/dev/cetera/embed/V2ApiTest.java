@@ -1,15 +1,15 @@
 package dev.cetera.embed;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;
+import static dev.cetera.rpc.GrpcRequests.userAddRequest;
 import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.AuthEnableRequest;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
-import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
-import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.tls.TestCa;
@@ -116,15 +116,9 @@ final class V2ApiTest {
         try (var member = start()) {
             assertThat(send(member, "PUT /v2/keys/a", "value=1")).startsWith("201 ");
             var auth = AuthGrpc.newBlockingStub(member.channel());
-            auth.userAdd(AuthUserAddRequest.newBuilder()
-                    .setName("root")
-                    .setPassword("p")
-                    .build());
+            auth.userAdd(userAddRequest("root", "p"));
             auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("root").build());
-            auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                    .setUser("root")
-                    .setRole("root")
-                    .build());
+            auth.userGrantRole(grantRoleRequest("root", "root"));
             auth.authEnable(AuthEnableRequest.getDefaultInstance());
             for (var line : new String[] {"GET /v2/keys/a", "PUT /v2/keys/a", "GET /v2/keys/a?wait=true"}) {
                 assertThat(send(member, line, ""))
@@ -254,9 +248,7 @@ final class V2ApiTest {
                 watcher.getOutputStream().write(get("/v2/keys/d?wait=true&stream=true&recursive=true&waitIndex=1"));
                 assertThat(reader.getInputStream().read()).isEqualTo('H');
                 assertThat(watcher.getInputStream().read()).isEqualTo('H');
-                var put = PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("k"))
-                        .build();
+                var put = PutRequest.newBuilder().setKey(copyFromUtf8("k")).build();
                 assertThat(KVGrpc.newBlockingStub(member.channel())
                                 .put(put)
                                 .getHeader()

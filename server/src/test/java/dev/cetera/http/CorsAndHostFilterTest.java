@@ -1,5 +1,6 @@
 package dev.cetera.http;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.config.Config.Web;
@@ -8,7 +9,6 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.util.ReferenceCountUtil;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -19,12 +19,11 @@ final class CorsAndHostFilterTest {
     private static String send(Web web, String headers) {
         var channel = new EmbeddedChannel(new HttpServerCodec());
         CorsAndHostFilter.handlers(web).forEach(channel.pipeline()::addLast);
-        channel.writeInbound(
-                Unpooled.copiedBuffer("GET /version HTTP/1.1\r\n" + headers + "\r\n", StandardCharsets.US_ASCII));
+        channel.writeInbound(Unpooled.copiedBuffer("GET /version HTTP/1.1\r\n" + headers + "\r\n", US_ASCII));
         var out = new StringBuilder();
         for (var message = channel.<Object>readOutbound(); message != null; message = channel.readOutbound()) {
             if (message instanceof ByteBuf bytes) {
-                out.append(bytes.toString(StandardCharsets.US_ASCII));
+                out.append(bytes.toString(US_ASCII));
             }
             ReferenceCountUtil.release(message);
         }

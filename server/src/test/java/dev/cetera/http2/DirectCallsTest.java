@@ -1,6 +1,7 @@
 package dev.cetera.http2;
 
 import static dev.cetera.http2.FrameClient.callHeaders;
+import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static dev.cetera.testkit.Await.await;
 import static io.netty.handler.codec.http2.Http2Flags.END_STREAM;
 import static io.netty.handler.codec.http2.Http2FrameTypes.DATA;
@@ -37,10 +38,7 @@ import org.junit.jupiter.api.Test;
 final class DirectCallsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final ByteString KEY = ByteString.copyFromUtf8("a");
-    private static final PutRequest PUT = PutRequest.newBuilder()
-            .setKey(KEY)
-            .setValue(ByteString.copyFrom(new byte[900]))
-            .build();
+    private static final PutRequest PUT = putRequest(KEY, ByteString.copyFrom(new byte[900]));
     private static final RangeRequest GET =
             RangeRequest.newBuilder().setKey(KEY).build();
 

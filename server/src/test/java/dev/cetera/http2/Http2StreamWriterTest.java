@@ -1,6 +1,10 @@
 package dev.cetera.http2;
 
+import static dev.cetera.rpc.GrpcRequests.putRequest;
+import static dev.cetera.rpc.GrpcRequests.rangeRequest;
 import static dev.cetera.testkit.Await.await;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -35,7 +39,6 @@ import io.grpc.stub.MetadataUtils;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -44,10 +47,8 @@ import org.junit.jupiter.api.Test;
 final class Http2StreamWriterTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final CallOptions ANY_SIZE = CallOptions.DEFAULT.withMaxInboundMessageSize(Integer.MAX_VALUE);
-    private static final RangeRequest ALL_KEYS = RangeRequest.newBuilder()
-            .setKey(ByteString.copyFrom(new byte[1]))
-            .setRangeEnd(ByteString.copyFrom(new byte[1]))
-            .build();
+    private static final RangeRequest ALL_KEYS =
+            rangeRequest(ByteString.copyFrom(new byte[1]), ByteString.copyFrom(new byte[1]));
 
     private TestServer server;
 
@@ -156,8 +157,7 @@ final class Http2StreamWriterTest {
         }
         clients.forEach(client -> client.call.request(1));
         for (int i = 0; i < clients.size(); i++) {
-            assertThat(clients.get(i).message.get(30, TimeUnit.SECONDS).getKvsCount())
-                    .isEqualTo(1_000 + i);
+            assertThat(clients.get(i).message.get(30, SECONDS).getKvsCount()).isEqualTo(1_000 + i);
         }
     }
 
@@ -171,31 +171,30 @@ final class Http2StreamWriterTest {
         long window = 1 << 20; // the client library buffers this much without a request
         assertThat(values.producedBytes.get()).isLessThan(2 * window);
         client.call.request(1);
-        assertThat(client.message.get(30, TimeUnit.SECONDS).getKvsCount()).isEqualTo(50_000);
-        assertThat(client.closeStatus.get(30, TimeUnit.SECONDS).isOk()).isTrue();
+        assertThat(client.message.get(30, SECONDS).getKvsCount()).isEqualTo(50_000);
+        assertThat(client.closeStatus.get(30, SECONDS).isOk()).isTrue();
     }
 
     @Test
     void stalledReaderIsResetAfterTheTimeout() throws Exception {
         var values = serve(50_000, 1_000, new ConnectionTimeouts(10_000, 10_000, 200));
         var client = rangeAllKeys();
-        values.closed.get(30, TimeUnit.SECONDS);
+        values.closed.get(30, SECONDS);
         assertThat(values.producedBytes.get()).isPositive().isLessThan(values.bytes());
         await("gRPC has forgotten it", TIMEOUT, () -> server.services.unaryInFlight() == 0);
         assertOtherConnectionIsServed();
         client.call.request(1);
-        assertThat(client.closeStatus.get(30, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+        assertThat(client.closeStatus.get(30, SECONDS).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     }
 
     @Test
     void slowResponseIsResetAfterTheTotalTimeLimit() throws Exception {
         var values = serve(9_000, 1_000, new ConnectionTimeouts(10_000, 10_000, 100));
-        values.callbackExecutor =
-                CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS); // more than a hundred times
+        values.callbackExecutor = CompletableFuture.delayedExecutor(50, MILLISECONDS); // more than a hundred times
         var client = rangeAllKeys();
         client.call.request(1);
-        assertThat(client.closeStatus.get(30, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-        values.closed.get(30, TimeUnit.SECONDS);
+        assertThat(client.closeStatus.get(30, SECONDS).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+        values.closed.get(30, SECONDS);
         assertThat(values.producedBytes.get()).isPositive().isLessThan(values.bytes());
         assertOtherConnectionIsServed();
     }
@@ -205,10 +204,7 @@ final class Http2StreamWriterTest {
     }
 
     private void putValue(int bytes) {
-        var request = PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("k"))
-                .setValue(ByteString.copyFrom(new byte[bytes]))
-                .build();
+        var request = putRequest(ByteString.copyFromUtf8("k"), ByteString.copyFrom(new byte[bytes]));
         server.node.put(request, new Callback<>() {
             @Override
             public void onSuccess(PutResponse value) {}
@@ -233,11 +229,11 @@ final class Http2StreamWriterTest {
         server.node.streamedRange = values;
         var client = rangeAllKeysInTxn();
         client.call.request(1);
-        var range = client.message.get(30, TimeUnit.SECONDS).getResponses(0).getResponseRange();
+        var range = client.message.get(30, SECONDS).getResponses(0).getResponseRange();
         assertThat(range.getKvsCount()).isEqualTo(2_000);
         assertThat(range.getKvs(1_999).toByteArray())
                 .isEqualTo(values.keyValueAt(1_999).encoded());
-        assertThat(client.closeStatus.get(30, TimeUnit.SECONDS).isOk()).isTrue();
+        assertThat(client.closeStatus.get(30, SECONDS).isOk()).isTrue();
     }
 
     @Test
@@ -247,7 +243,7 @@ final class Http2StreamWriterTest {
         var client = rangeAllKeysInTxn();
         await("the response has begun", TIMEOUT, () -> values.producedBytes.get() > 0);
         client.call.cancel("not needed", null);
-        values.closed.get(30, TimeUnit.SECONDS);
+        values.closed.get(30, SECONDS);
         assertThat(values.producedBytes.get()).isLessThan(values.bytes() / 2);
     }
 
@@ -265,9 +261,9 @@ final class Http2StreamWriterTest {
         assertOtherConnectionIsServed();
         assertThat(rangeRequestCount()).isEqualTo(1);
         first.call.request(1);
-        assertThat(first.message.get(30, TimeUnit.SECONDS).getKvsCount()).isEqualTo(1);
+        assertThat(first.message.get(30, SECONDS).getKvsCount()).isEqualTo(1);
         second.call.request(1);
-        assertThat(second.message.get(30, TimeUnit.SECONDS).getKvsCount()).isEqualTo(2);
+        assertThat(second.message.get(30, SECONDS).getKvsCount()).isEqualTo(2);
         assertThat(rangeRequestCount()).isEqualTo(2);
     }
 
@@ -282,10 +278,10 @@ final class Http2StreamWriterTest {
         assertOtherConnectionIsServed();
         assertThat(rangeRequestCount()).isEqualTo(1);
         first.call.request(1);
-        assertThat(first.message.get(30, TimeUnit.SECONDS).getRangeResponse().getKvsCount())
+        assertThat(first.message.get(30, SECONDS).getRangeResponse().getKvsCount())
                 .isEqualTo(1);
         second.call.request(1);
-        assertThat(second.message.get(30, TimeUnit.SECONDS).getRangeResponse().getKvsCount())
+        assertThat(second.message.get(30, SECONDS).getRangeResponse().getKvsCount())
                 .isEqualTo(2);
     }
 
@@ -298,7 +294,7 @@ final class Http2StreamWriterTest {
         server.node.streamedRange = new LazyValues(9_000, 1_000);
         var readCall = rangeAllKeys();
         readCall.call.request(1);
-        assertThat(readCall.message.get(30, TimeUnit.SECONDS).getKvsCount()).isEqualTo(9_000);
+        assertThat(readCall.message.get(30, SECONDS).getKvsCount()).isEqualTo(9_000);
         assertThat(unreadCall.message).isNotDone();
     }
 
@@ -318,9 +314,9 @@ final class Http2StreamWriterTest {
         var longerArrivedFirst = shorter.message.thenApply(_ -> longer.message.isDone());
         longer.call.request(1);
         shorter.call.request(1);
-        assertThat(longerArrivedFirst.get(30, TimeUnit.SECONDS)).isFalse();
+        assertThat(longerArrivedFirst.get(30, SECONDS)).isFalse();
         assertThat(shorter.message.join().getKvsCount()).isEqualTo(3_000);
-        assertThat(longer.message.get(30, TimeUnit.SECONDS).getKvsCount()).isEqualTo(60_000);
+        assertThat(longer.message.get(30, SECONDS).getKvsCount()).isEqualTo(60_000);
         assertThat(unreadCall.message).isNotDone();
     }
 
@@ -330,10 +326,7 @@ final class Http2StreamWriterTest {
         var unreadCall = rangeAllKeys();
         await("the list is asked for", TIMEOUT, () -> rangeRequestCount() == 1);
         assertOtherConnectionIsServed();
-        var put = PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("b"))
-                .setValue(ByteString.copyFrom(new byte[400_000]))
-                .build();
+        var put = putRequest(ByteString.copyFromUtf8("b"), ByteString.copyFrom(new byte[400_000]));
         var queuedPuts = new ArrayList<ManualCall<PutRequest, PutResponse>>();
         for (int i = 0; i < count; i++) {
             queuedPuts.add(new ManualCall<>(server, KVGrpc.getPutMethod(), put));
@@ -342,10 +335,10 @@ final class Http2StreamWriterTest {
         // Their frames interleave, so any of them may be rejected first.
         var closeStatuses =
                 queuedPuts.stream().map(manualCall -> manualCall.closeStatus).toArray(CompletableFuture<?>[]::new);
-        var first = (Status) CompletableFuture.anyOf(closeStatuses).get(30, TimeUnit.SECONDS);
+        var first = (Status) CompletableFuture.anyOf(closeStatuses).get(30, SECONDS);
         assertThat(first.getDescription()).isEqualTo(Refusal.TOO_MANY_REQUESTS.text());
         unreadCall.call.request(1);
-        CompletableFuture.allOf(closeStatuses).get(30, TimeUnit.SECONDS);
+        CompletableFuture.allOf(closeStatuses).get(30, SECONDS);
         // The queued puts have reached the service, which rejects values of that size.
         assertThat(queuedPuts)
                 .extracting(manualCall -> manualCall.closeStatus.join().getDescription())
@@ -385,15 +378,12 @@ final class Http2StreamWriterTest {
         assertOtherConnectionIsServed();
         long unsentBefore = server.unsentBytes();
         int size = 3 << 19; // above the limit for all queued calls
-        var put = PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("b"))
-                .setValue(ByteString.copyFrom(new byte[size]))
-                .build();
+        var put = putRequest(ByteString.copyFromUtf8("b"), ByteString.copyFrom(new byte[size]));
         var queuedPut = new ManualCall<>(server, KVGrpc.getPutMethod(), put);
         queuedPut.call.request(1);
         await("it waits", TIMEOUT, () -> server.unsentBytes() - unsentBefore > size);
         unreadCall.call.request(1);
-        assertThat(queuedPut.closeStatus.get(30, TimeUnit.SECONDS).isOk()).isTrue();
+        assertThat(queuedPut.closeStatus.get(30, SECONDS).isOk()).isTrue();
     }
 
     @Test
@@ -402,7 +392,7 @@ final class Http2StreamWriterTest {
         var client = rangeAllKeys();
         await("a piece is made", TIMEOUT, () -> values.producedBytes.get() > 0);
         client.call.cancel("enough", null);
-        values.closed.get(30, TimeUnit.SECONDS);
+        values.closed.get(30, SECONDS);
         assertOtherConnectionIsServed();
     }
 
@@ -413,8 +403,8 @@ final class Http2StreamWriterTest {
         await("a piece is made", TIMEOUT, () -> values.producedBytes.get() > 0);
         values.failing = true;
         client.call.request(1);
-        assertThat(client.closeStatus.get(30, TimeUnit.SECONDS).isOk()).isFalse();
-        values.closed.get(30, TimeUnit.SECONDS);
+        assertThat(client.closeStatus.get(30, SECONDS).isOk()).isFalse();
+        values.closed.get(30, SECONDS);
         assertOtherConnectionIsServed();
     }
 

@@ -1,5 +1,6 @@
 package dev.cetera.http2;
 
+import static io.netty.handler.codec.http.HttpVersion.HTTP_1_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.Unpooled;
@@ -9,7 +10,6 @@ import io.netty.channel.ChannelPromise;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http2.Http2ConnectionHandlerBuilder;
 import io.netty.handler.codec.http2.Http2FrameAdapter;
 import io.netty.util.ReferenceCountUtil;
@@ -41,8 +41,7 @@ final class HttpStreamChannelTest {
         var streamChannel = new HttpStreamChannel(channel.pipeline().context(handler), handler, 1, session, List.of());
         var _ = channel.eventLoop().register(streamChannel);
         var body = Unpooled.wrappedBuffer(new byte[10]);
-        var _ = streamChannel.writeAndFlush(
-                new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK, body));
+        var _ = streamChannel.writeAndFlush(new DefaultFullHttpResponse(HTTP_1_1, HttpResponseStatus.OK, body));
         assertThat(body.refCnt()).isPositive();
         var _ = streamChannel.close();
         assertThat(body.refCnt()).isZero();

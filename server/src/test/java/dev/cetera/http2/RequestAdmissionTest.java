@@ -1,5 +1,6 @@
 package dev.cetera.http2;
 
+import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -53,10 +54,7 @@ class RequestAdmissionTest {
     }
 
     private static PutRequest put(int valueBytes) {
-        return PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("key"))
-                .setValue(ByteString.copyFrom(new byte[valueBytes]))
-                .build();
+        return putRequest(ByteString.copyFromUtf8("key"), ByteString.copyFrom(new byte[valueBytes]));
     }
 
     private Status.Code send(PutRequest request, String compression) {

@@ -1,5 +1,8 @@
 package dev.cetera.listener;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static dev.cetera.rpc.GrpcRequests.watchRequest;
+import static java.net.InetAddress.getLoopbackAddress;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -10,7 +13,6 @@ import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
-import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
 import dev.cetera.config.Config.KeepAlive;
 import dev.cetera.embed.RunningMember;
@@ -39,7 +41,6 @@ import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -76,7 +77,7 @@ final class ClientPortTest {
     @Test
     void inFlightCallFailsWithUnavailableWhenThePortCloses() {
         server.node.unresponsive = true;
-        var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+        var put = PutRequest.newBuilder().setKey(copyFromUtf8("a")).build();
         var response = KVGrpc.newFutureStub(server.channel()).put(put);
         Await.await("the put is under way", Duration.ofSeconds(10), () -> !server.node.requests.isEmpty());
         server.port.close();
@@ -147,8 +148,7 @@ final class ClientPortTest {
 
     /// Sends bytes on a new connection, and returns all that arrives until the server closes it.
     private String sendRaw(byte[]... chunks) throws IOException {
-        try (var socket =
-                new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
+        try (var socket = new Socket(getLoopbackAddress(), server.address().getPort())) {
             socket.setSoTimeout(10_000);
             socket.setTcpNoDelay(true);
             for (var chunk : chunks) {
@@ -166,9 +166,7 @@ final class ClientPortTest {
     @Test
     void grpcAndHttpShareThePort() throws Exception {
         KVGrpc.newBlockingStub(server.channel())
-                .put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("a"))
-                        .build());
+                .put(PutRequest.newBuilder().setKey(copyFromUtf8("a")).build());
         var version = get("/version");
         assertThat(version.body()).isEqualTo("{\"etcdserver\":\"3.3.27\",\"etcdcluster\":\"3.3.0\"}");
         assertThat(version.headers().firstValue("content-type")).contains("application/json");
@@ -382,7 +380,7 @@ final class ClientPortTest {
     void grpcMetadataOf60KibIsAccepted() {
         var metadata = new Metadata();
         metadata.put(Metadata.Key.of("x", Metadata.ASCII_STRING_MARSHALLER), "x".repeat(60 << 10));
-        var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+        var put = PutRequest.newBuilder().setKey(copyFromUtf8("a")).build();
         assertThat(KVGrpc.newBlockingStub(server.channel())
                         .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(metadata))
                         .put(put))
@@ -391,7 +389,7 @@ final class ClientPortTest {
 
     @Test
     void aCompressedRequestIsServed() {
-        var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+        var put = PutRequest.newBuilder().setKey(copyFromUtf8("a")).build();
         var gzipStub = KVGrpc.newBlockingStub(server.channel()).withCompression("gzip");
         assertThat(gzipStub.put(put).hasHeader()).isTrue();
         assertThat(server.node.requests).containsExactly(put);
@@ -407,8 +405,7 @@ final class ClientPortTest {
     @Test
     void http2PrefaceSplitAcrossWritesIsDetected() throws Exception {
         var settings = new byte[] {0, 0, 0, 4, 0, 0, 0, 0, 0};
-        try (var socket =
-                new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
+        try (var socket = new Socket(getLoopbackAddress(), server.address().getPort())) {
             socket.setSoTimeout(10_000);
             for (byte b : ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")) {
                 socket.getOutputStream().write(b);
@@ -432,8 +429,7 @@ final class ClientPortTest {
         try (var keepAliveServer =
                         new TestServer(ConnectionTimeouts.DEFAULT, ListenerSecurity.NONE, () -> List.of(frontHandler));
                 var socket = new Socket(
-                        InetAddress.getLoopbackAddress(),
-                        keepAliveServer.address().getPort())) {
+                        getLoopbackAddress(), keepAliveServer.address().getPort())) {
             socket.getOutputStream().write(ascii("GET /version HTTP/1.1\r\nHost: x\r\n\r\n"));
             var config = connected.get(10, TimeUnit.SECONDS).config();
             assertThat(config.getOption(ChannelOption.SO_KEEPALIVE)).isTrue();
@@ -469,8 +465,7 @@ final class ClientPortTest {
         try (var eventLoops = EventLoops.create();
                 var port = HttpListener.bind(
                         eventLoops,
-                        new MuxListener.Address(
-                                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "127.0.0.1:0"),
+                        new MuxListener.Address(new InetSocketAddress(getLoopbackAddress(), 0), "127.0.0.1:0"),
                         new ConnectionTimeouts(300, 60_000, 60_000))) {
             port.serve(OpsRoutes.client(server.node, server.metrics, _ -> {}));
             try (var socket = new Socket()) {
@@ -536,11 +531,8 @@ final class ClientPortTest {
     /// Some clients treat each DATA frame as one message.
     @Test
     void eachMessageOfAWatchHasAFrameOfItsOwn(@TempDir Path dir) throws Exception {
-        var key = ByteString.copyFromUtf8("a");
-        var request = WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key))
-                .build()
-                .toByteArray();
+        var key = copyFromUtf8("a");
+        var request = watchRequest(WatchCreateRequest.newBuilder().setKey(key)).toByteArray();
         var create = ByteBuffer.allocate(5 + request.length)
                 .put((byte) 0)
                 .putInt(request.length)

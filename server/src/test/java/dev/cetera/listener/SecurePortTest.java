@@ -1,10 +1,12 @@
 package dev.cetera.listener;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static dev.cetera.testkit.Await.await;
+import static java.net.InetAddress.getLoopbackAddress;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.config.Config;
@@ -45,7 +47,6 @@ import io.netty.handler.ssl.SslHandler;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.URI;
@@ -64,7 +65,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -159,9 +159,7 @@ class SecurePortTest {
 
     private static void put(ManagedChannel channel) {
         KVGrpc.newBlockingStub(channel)
-                .put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("a"))
-                        .build());
+                .put(PutRequest.newBuilder().setKey(copyFromUtf8("a")).build());
     }
 
     private SSLContext jdkContext(SignedCertificate certificate) throws Exception {
@@ -311,8 +309,8 @@ class SecurePortTest {
     @Test
     void pingPolicyAppliesOnlyToPlaintextConnections() throws Exception {
         var server = server(ConnectionTimeouts.DEFAULT, mutualTls(), ListenerSecurity.Cleartext.SERVED);
-        try (var plaintextSocket = new Socket(
-                        InetAddress.getLoopbackAddress(), server.address().getPort());
+        try (var plaintextSocket =
+                        new Socket(getLoopbackAddress(), server.address().getPort());
                 var tlsSocket = connectTls(server, "h2")) {
             var plaintextIn = callAndPingThreeTimes(plaintextSocket);
             plaintextSocket.getOutputStream().write(frame(PING, 0, 0, "whatever"));
@@ -426,8 +424,7 @@ class SecurePortTest {
                     @Override
                     public <Q, A> ServerCall.Listener<Q> interceptCall(
                             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-                        observedSession.set(
-                                Objects.requireNonNull(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)));
+                        observedSession.set(requireNonNull(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)));
                         call.close(Status.ABORTED, new Metadata());
                         return new ServerCall.Listener<>() {};
                     }
@@ -509,8 +506,7 @@ class SecurePortTest {
             }
         });
         for (int i = 0; i < 2000; i++) {
-            silentSockets.add(new Socket(
-                    InetAddress.getLoopbackAddress(), server.address().getPort()));
+            silentSockets.add(new Socket(getLoopbackAddress(), server.address().getPort()));
         }
 
         put(grpc(server, clientCertificate));
@@ -579,8 +575,7 @@ class SecurePortTest {
     /// Sends the first bytes at once and then one every 50 ms, until the connection ends.
     private static void trickle(TestServer server, byte[] initialBytes, int fillByte)
             throws IOException, InterruptedException {
-        try (var socket =
-                new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
+        try (var socket = new Socket(getLoopbackAddress(), server.address().getPort())) {
             socket.getOutputStream().write(initialBytes);
             socket.setSoTimeout(50);
             trickle(socket, fillByte);
@@ -636,8 +631,8 @@ class SecurePortTest {
     void silenceAfterTheHttp2PrefaceTimesOut() throws Exception {
         var server = server(SHORT_AFTER_HANDSHAKE, mutualTls(), ListenerSecurity.Cleartext.SERVED);
         try (var socket = connectTls(server, "h2");
-                var plaintextSocket = new Socket(
-                        InetAddress.getLoopbackAddress(), server.address().getPort())) {
+                var plaintextSocket =
+                        new Socket(getLoopbackAddress(), server.address().getPort())) {
             for (var connection : List.of(socket, plaintextSocket)) {
                 connection.getOutputStream().write(PREFACE);
                 connection.getOutputStream().flush();
@@ -649,8 +644,7 @@ class SecurePortTest {
     }
 
     private static String sendRaw(TestServer server, byte[] request) throws IOException {
-        try (var socket =
-                new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
+        try (var socket = new Socket(getLoopbackAddress(), server.address().getPort())) {
             socket.setSoTimeout(10_000);
             socket.getOutputStream().write(request);
             return new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);

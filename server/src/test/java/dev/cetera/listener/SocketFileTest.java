@@ -1,9 +1,9 @@
 package dev.cetera.listener;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.config.Config.KeepAlive;
@@ -84,9 +84,7 @@ class SocketFileTest {
                     .usePlaintext()
                     .build();
             var response = KVGrpc.newBlockingStub(channel)
-                    .range(RangeRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("a"))
-                            .build());
+                    .range(RangeRequest.newBuilder().setKey(copyFromUtf8("a")).build());
             assertThat(response.getKvsCount()).isZero();
             channel.shutdownNow();
         }

@@ -1,5 +1,7 @@
 package dev.cetera.listener;
 
+import static java.net.InetAddress.getLoopbackAddress;
+
 import dev.cetera.config.Config.KeepAlive;
 import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.memory.ClientMemory;
@@ -16,7 +18,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelHandler;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.function.Supplier;
@@ -80,10 +81,7 @@ public final class TestServer implements AutoCloseable {
         port = MuxListener.forClients(
                 eventLoops,
                 List.of(new MuxListener.Address(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        "127.0.0.1:0",
-                        listenerSecurity,
-                        options)),
+                        new InetSocketAddress(getLoopbackAddress(), 0), "127.0.0.1:0", listenerSecurity, options)),
                 limits.maxMessageBytes(),
                 new KeepAlive(5_000_000_000L, 7_200_000_000_000L, 20_000_000_000L),
                 metrics,

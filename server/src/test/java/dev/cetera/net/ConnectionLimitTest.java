@@ -1,5 +1,6 @@
 package dev.cetera.net;
 
+import static java.net.InetAddress.getLoopbackAddress;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.config.Config.KeepAlive;
@@ -18,7 +19,6 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.DefaultChannelId;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.util.ReferenceCountUtil;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -195,8 +195,7 @@ class ConnectionLimitTest {
 
     @Test
     void connectionsAreCountedAtAcceptWhileEventLoopsAreBusy() throws Exception {
-        var anyPort =
-                new MuxListener.Address(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "127.0.0.1:0");
+        var anyPort = new MuxListener.Address(new InetSocketAddress(getLoopbackAddress(), 0), "127.0.0.1:0");
         try (var log = new LogLines("embed");
                 var eventLoops = EventLoops.create(limit);
                 var port = MuxListener.forClients(

@@ -1,10 +1,11 @@
 package dev.cetera.rpc;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.common.util.concurrent.ListenableFuture;
-import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthUserListRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
@@ -12,7 +13,6 @@ import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
-import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.SnapshotRequest;
 import dev.cetera.api.etcdserverpb.SnapshotResponse;
@@ -88,8 +88,8 @@ final class InProcessChannelTest {
     @Test
     void generatedStubsWorkInProcess() throws Exception {
         var kv = KVGrpc.newFutureStub(inProcessChannel.channel());
-        var key = ByteString.copyFromUtf8("a");
-        kv.put(PutRequest.newBuilder().setKey(key).setValue(key).build()).get();
+        var key = copyFromUtf8("a");
+        kv.put(putRequest(key, key)).get();
         var response = kv.range(RangeRequest.newBuilder().setKey(key).build()).get();
         assertThat(response.getKvs(0).getValue()).isEqualTo(key);
     }
@@ -119,8 +119,7 @@ final class InProcessChannelTest {
         node.hasLeader = false;
         var identity = new Metadata();
         identity.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
-        var range =
-                RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+        var range = RangeRequest.newBuilder().setKey(copyFromUtf8("a")).build();
         assertThat(errorStatus(KVGrpc.newFutureStub(inProcessChannel.onBehalfOf(identity, Attributes.EMPTY))
                                 .range(range))
                         .getDescription())
@@ -244,8 +243,7 @@ final class InProcessChannelTest {
         };
         var attributes =
                 Attributes.newBuilder().set(ChunkedResponseSink.KEY, sink).build();
-        var range =
-                RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+        var range = RangeRequest.newBuilder().setKey(copyFromUtf8("a")).build();
         assertThat(KVGrpc.newFutureStub(inProcessChannel.onBehalfOf(new Metadata(), attributes))
                         .range(range))
                 .succeedsWithin(Duration.ofSeconds(20));

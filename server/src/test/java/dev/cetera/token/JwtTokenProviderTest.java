@@ -1,5 +1,6 @@
 package dev.cetera.token;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.nimbusds.jose.JWSAlgorithm;
@@ -16,7 +17,6 @@ import java.security.PrivateKey;
 import java.security.interfaces.RSAPublicKey;
 import java.time.Instant;
 import java.util.Base64;
-import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,7 +47,7 @@ class JwtTokenProviderTest {
 
     @Test
     void issuedTokenVerifiesWithItsUserAndRevision() {
-        var newToken = Objects.requireNonNull(tokens.issue("alice", 7));
+        var newToken = requireNonNull(tokens.issue("alice", 7));
         assertThat(newToken.replicatedPart()).isEmpty();
         assertThat(tokens.verify(newToken.signedToken())).isEqualTo(new Claim("alice", 7));
         assertThat(tokens.requiredIndex(newToken.signedToken())).isZero();
@@ -55,9 +55,8 @@ class JwtTokenProviderTest {
 
     @Test
     void tokenExpiresAfterItsTtlUnlessItHasNone() {
-        var limited = Objects.requireNonNull(tokens.issue("alice", 7)).signedToken();
-        var unlimited =
-                Objects.requireNonNull(providerWithTtl(0).issue("alice", 7)).signedToken();
+        var limited = requireNonNull(tokens.issue("alice", 7)).signedToken();
+        var unlimited = requireNonNull(providerWithTtl(0).issue("alice", 7)).signedToken();
         now = now.plusSeconds(299);
         assertThat(tokens.verify(limited)).isNotNull();
         now = now.plusSeconds(2);
@@ -69,7 +68,7 @@ class JwtTokenProviderTest {
     void tokenIsValidForAtLeastItsFullTtl() {
         now = now.plusMillis(999);
         var oneSecondToken =
-                Objects.requireNonNull(providerWithTtl(1).issue("alice", 7)).signedToken();
+                requireNonNull(providerWithTtl(1).issue("alice", 7)).signedToken();
         now = now.plusMillis(1_000);
         assertThat(tokens.verify(oneSecondToken)).isNotNull();
         now = now.plusMillis(1);
@@ -132,7 +131,7 @@ class JwtTokenProviderTest {
 
     @Test
     void corruptedTokensAreRejectedWithoutAnException() {
-        var validToken = Objects.requireNonNull(tokens.issue("alice", 7)).signedToken();
+        var validToken = requireNonNull(tokens.issue("alice", 7)).signedToken();
         for (long seed : Seeds.of(3)) {
             var random = new Random(seed);
             for (int i = 0; i < 2_000; i++) {

@@ -1,21 +1,20 @@
 package dev.cetera.token;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.token.TokenProvider.Claim;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class SimpleTokenProviderTest {
     private static final Claim ALICE = new Claim("alice", TokenProvider.ANY_REVISION);
 
     private long now = Long.MAX_VALUE - 5;
-    private final SimpleTokenProvider tokens =
-            new SimpleTokenProvider(TimeUnit.SECONDS.toNanos(300), () -> now, new Random(1));
+    private final SimpleTokenProvider tokens = new SimpleTokenProvider(SECONDS.toNanos(300), () -> now, new Random(1));
 
     private void advanceAndSweep(long seconds) {
-        now += TimeUnit.SECONDS.toNanos(seconds);
+        now += SECONDS.toNanos(seconds);
         tokens.sweep();
     }
 
@@ -38,7 +37,7 @@ class SimpleTokenProviderTest {
 
     @Test
     void beyondTheMemoryLimitTheLeastRecentlyUsedTokensExpire() {
-        var limited = new SimpleTokenProvider(TimeUnit.SECONDS.toNanos(300), () -> now, new Random(1), 20_000);
+        var limited = new SimpleTokenProvider(SECONDS.toNanos(300), () -> now, new Random(1), 20_000);
         limited.onAuthEnabled();
         limited.onTokenIssued("busy.0", "alice");
         for (int i = 1; i <= 1000; i++) {

@@ -1,5 +1,6 @@
 package dev.cetera.token;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,7 +11,6 @@ import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class TokenOptionsTest {
     static String file(String name) throws URISyntaxException {
-        var resource = Objects.requireNonNull(TokenOptionsTest.class.getResource("/token/" + name), name);
+        var resource = requireNonNull(TokenOptionsTest.class.getResource("/token/" + name), name);
         return Path.of(resource.toURI()).toString();
     }
 
@@ -42,7 +42,7 @@ class TokenOptionsTest {
     @ValueSource(strings = {"RS256", "RS384", "RS512", "PS256", "PS384", "PS512"})
     void allSignMethodsOfEtcd33AreSupported(String method) throws Exception {
         var tokenProvider = provider(jwt("rsa-public.pem", "rsa-pkcs1.pem", ",sign-method=" + method));
-        var issued = Objects.requireNonNull(tokenProvider.issue("u", 1));
+        var issued = requireNonNull(tokenProvider.issue("u", 1));
         assertThat(tokenProvider.verify(issued.signedToken())).isEqualTo(new Claim("u", 1));
     }
 
@@ -51,7 +51,7 @@ class TokenOptionsTest {
         provider(jwt("rsa-certificate.pem", "rsa.pem", ",sign-method=RS256"));
         for (var key : List.of("ec.pem", "ec-sec1.pem", "ec-parameters.pem")) {
             var tokenProvider = provider(jwt("ec-public.pem", key, ",sign-method=ES256,ttl=5m"));
-            var issued = Objects.requireNonNull(tokenProvider.issue("u", 1));
+            var issued = requireNonNull(tokenProvider.issue("u", 1));
             assertThat(tokenProvider.verify(issued.signedToken())).as(key).isEqualTo(new Claim("u", 1));
         }
     }
@@ -120,7 +120,7 @@ class TokenOptionsTest {
             throws Exception {
         var signing = provider("jwt,priv-key=" + file(privateKey) + ",sign-method=" + method + ",ttl=10m");
         var verifying = provider("jwt,pub-key=" + file(publicKey) + ",sign-method=" + method);
-        var token = Objects.requireNonNull(signing.issue("u", 1)).signedToken();
+        var token = requireNonNull(signing.issue("u", 1)).signedToken();
         assertThat(signing.verify(token)).isEqualTo(new Claim("u", 1));
         assertThat(verifying.verify(token)).isEqualTo(new Claim("u", 1));
         assertThat(verifying.issue("u", 1)).isNull();
@@ -131,7 +131,7 @@ class TokenOptionsTest {
     @CsvSource({"RS256, rsa-1024.pem", "PS256, rsa-1024.pem", "HS384, secret.txt", "HS512, secret.txt"})
     void shortKeysAreAcceptedAsByEtcd(String method, String key) throws Exception {
         var tokens = provider("jwt,priv-key=" + file(key) + ",sign-method=" + method);
-        assertThat(tokens.verify(Objects.requireNonNull(tokens.issue("u", 1)).signedToken()))
+        assertThat(tokens.verify(requireNonNull(tokens.issue("u", 1)).signedToken()))
                 .isEqualTo(new Claim("u", 1));
     }
 
@@ -141,8 +141,7 @@ class TokenOptionsTest {
         var token = Files.readAllLines(Path.of(file("signed-by-openssl.txt"))).get(line);
         var tokens = provider("jwt,priv-key=" + file(key) + ",sign-method=" + method);
         assertThat(tokens.verify(token)).isEqualTo(new Claim("root", 4));
-        var otherClaims =
-                Objects.requireNonNull(tokens.issue("u", 1)).signedToken().split("\\.", -1)[1];
+        var otherClaims = requireNonNull(tokens.issue("u", 1)).signedToken().split("\\.", -1)[1];
         assertThat(tokens.verify(token.replaceFirst("\\..*\\.", "." + otherClaims + ".")))
                 .isNull();
     }

@@ -1,8 +1,8 @@
 package dev.cetera.usage;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.api.ceterapb.ClientLoad;
 import dev.cetera.api.ceterapb.PrefixLoad;
 import dev.cetera.rpc.ClientConnection;
@@ -19,7 +19,7 @@ class LoadWindowTest {
 
     private void add(long now, String user, String prefix, long readBytes) {
         var client = new Client(user, ClientConnection.of(null, null));
-        window.addRequest(now, client, ByteString.copyFromUtf8(prefix), 1, readBytes, 0);
+        window.addRequest(now, client, copyFromUtf8(prefix), 1, readBytes, 0);
     }
 
     @ParameterizedTest
@@ -33,8 +33,7 @@ class LoadWindowTest {
         "'', ''"
     })
     void aKeyIsCutAfterTwoSegments(String key, String prefix) {
-        assertThat(new Prefixes(2).of(ByteString.copyFromUtf8(key)).toStringUtf8())
-                .isEqualTo(prefix);
+        assertThat(new Prefixes(2).of(copyFromUtf8(key)).toStringUtf8()).isEqualTo(prefix);
     }
 
     @Test
@@ -75,6 +74,6 @@ class LoadWindowTest {
         assertThat(prefixes)
                 .filteredOn(row -> row.getLoad().getReadBytes() > 900_000)
                 .map(PrefixLoad::getPrefix)
-                .containsExactly(ByteString.copyFromUtf8("/large/"));
+                .containsExactly(copyFromUtf8("/large/"));
     }
 }

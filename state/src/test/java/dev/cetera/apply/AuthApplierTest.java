@@ -2,6 +2,7 @@ package dev.cetera.apply;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import at.favre.lib.crypto.bcrypt.BCrypt;
@@ -49,7 +50,6 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -190,7 +190,7 @@ class AuthApplierTest {
     }
 
     private String userRowWithoutHash(String user) throws IOException {
-        var row = Objects.requireNonNull(rows(Bucket.AUTH_USERS).get(user));
+        var row = requireNonNull(rows(Bucket.AUTH_USERS).get(user));
         int hashOffset = row.indexOf("123c") + 4;
         assertThat(new String(HexFormat.of().parseHex(row.substring(hashOffset, hashOffset + 14)), UTF_8))
                 .isEqualTo("$2a$10$");
@@ -242,7 +242,7 @@ class AuthApplierTest {
                 .setAuthUserAdd(AuthUserAddRequest.newBuilder()
                         .setName("u")
                         .setOptions(UserAddOptions.newBuilder().setNoPassword(true))));
-        var hash = Objects.requireNonNull(machine.state.authStore().current().passwordHash("u"));
+        var hash = requireNonNull(machine.state.authStore().current().passwordHash("u"));
         assertThat(new Bcrypt(4, new SecureRandom()).matches(hash, "")).isFalse();
     }
 
@@ -374,8 +374,7 @@ class AuthApplierTest {
         assertThat(authStore.userNames()).hasSize(2).startsWith("m\u00fcller");
         var name = authStore.userNames().getLast();
         assertThat(authStore.rolesOf(name)).isEqualTo(authStore.roleNames()).hasSize(1);
-        var hash =
-                Objects.requireNonNull(authStore.current().passwordHash(name)).toByteArray();
+        var hash = requireNonNull(authStore.current().passwordHash(name)).toByteArray();
         assertThat(BCrypt.verifyer().verify(new byte[] {(byte) 0xfc}, hash).verified)
                 .isTrue();
     }

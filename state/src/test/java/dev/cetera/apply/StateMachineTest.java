@@ -9,6 +9,7 @@ import static dev.cetera.apply.ApplyFixture.op;
 import static dev.cetera.apply.ApplyFixture.put;
 import static dev.cetera.apply.ApplyFixture.raftRequest;
 import static dev.cetera.apply.ApplyFixture.range;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -43,7 +44,6 @@ import dev.cetera.schema.Bucket;
 import dev.cetera.schema.RecordSums;
 import dev.cetera.schema.Revision;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.StreamSupport;
@@ -119,7 +119,7 @@ class StateMachineTest {
         var leases = machine.state.lessor();
         return leases.list().stream()
                 .filter(id -> StreamSupport.stream(leases.keys(id).spliterator(), false)
-                        .anyMatch(leasedKey -> key.equals(new String(leasedKey, StandardCharsets.UTF_8))))
+                        .anyMatch(leasedKey -> key.equals(new String(leasedKey, UTF_8))))
                 .toList();
     }
 
@@ -403,7 +403,7 @@ class StateMachineTest {
 
         assertThat(machine.revision()).isEqualTo(4);
         assertThat(machine.notifiedChanges.getLast().events())
-                .extracting(event -> new String(event.kv().key(), StandardCharsets.UTF_8))
+                .extracting(event -> new String(event.kv().key(), UTF_8))
                 .containsExactly("a", "b");
         assertThat(machine.applyRejected(revoke(-7))).isEqualTo(Refusal.LEASE_NOT_FOUND);
         machine.applyOk(grant(-7, 5), LeaseGrantResponse.class);
@@ -539,8 +539,7 @@ class StateMachineTest {
     // ConfChangeV2
 
     private ApplyResult reconfigure(long index, String context, ConfChangeV2.Single... changes) throws IOException {
-        var change = new ConfChangeV2(
-                ConfChangeV2.Transition.AUTO, List.of(changes), context.getBytes(StandardCharsets.UTF_8));
+        var change = new ConfChangeV2(ConfChangeV2.Transition.AUTO, List.of(changes), context.getBytes(UTF_8));
         return machine.state.apply(new Entry(1, index, EntryType.CONF_CHANGE_V2, RaftCodec.encode(change)), 0, 0);
     }
 

@@ -1,5 +1,6 @@
 package dev.cetera.cluster;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,7 +13,6 @@ import dev.cetera.version.Version;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 final class MembersTest {
@@ -35,7 +35,7 @@ final class MembersTest {
 
     private String v2Value(String path) {
         return store.get(path, V2Store.Depth.CHILDREN, 0) instanceof V2Outcome.Success(var event)
-                ? Objects.requireNonNull(event.node().value())
+                ? requireNonNull(event.node().value())
                 : "(nothing)";
     }
 
@@ -131,15 +131,14 @@ final class MembersTest {
         var request = Members.publish(5, ID_A, attributes);
         assertThat(request.getPath()).isEqualTo("/0/members/4322a6e98c4b738b/attributes");
         assertThat(request.getVal()).isEqualTo("{\"name\":\"m2\",\"clientURLs\":[\"http://127.0.0.1:32011\"]}");
-        var change = Objects.requireNonNull(members.apply(request));
+        var change = requireNonNull(members.apply(request));
         assertThat(change).isInstanceOfSatisfying(MembershipChange.Published.class, published -> {
             assertThat(published.member().isStarted()).isTrue();
             assertThat(format(published.writes().getFirst()))
                     .isEqualTo("MEMBERS 4322a6e98c4b738b {\"id\":4837612471760679819,\"peerURLs\":[\"" + URL_A
                             + "\"],\"name\":\"m2\",\"clientURLs\":[\"http://127.0.0.1:32011\"]}");
         });
-        assertThat(Objects.requireNonNull(members.current().member(ID_A)).name())
-                .isEqualTo("m2");
+        assertThat(requireNonNull(members.current().member(ID_A)).name()).isEqualTo("m2");
 
         members.apply(Members.remove(3, ID_A));
         assertThat(members.apply(request)).isEqualTo(new MembershipChange.PublishedByRemoved(ID_A));
@@ -167,7 +166,7 @@ final class MembersTest {
     @Test
     void v2RequestSetsClusterVersion() throws V2FormatException {
         var version = new Version(3, 3, 0);
-        var change = Objects.requireNonNull(members.apply(Members.setVersion(1, version)));
+        var change = requireNonNull(members.apply(Members.setVersion(1, version)));
         assertThat(change).isInstanceOfSatisfying(MembershipChange.VersionSet.class, versionSet -> {
             assertThat(versionSet.previous()).isNull();
             assertThat(format(versionSet.writes().getFirst())).isEqualTo("CLUSTER clusterVersion 3.3.0");
@@ -198,7 +197,7 @@ final class MembersTest {
     @Test
     void loadsMembersFromEtcdSnapshot() throws IOException {
         try (var in = V2Store.class.getResourceAsStream("v2data-removed-member-3.3.json")) {
-            store.recover(Objects.requireNonNull(in).readAllBytes());
+            store.recover(requireNonNull(in).readAllBytes());
         }
         members.load();
         var membership = members.current();
@@ -246,7 +245,7 @@ final class MembersTest {
         }
         try (var in = V2Store.class.getResourceAsStream("restored-2-members-3.3.json")) {
             assertThat(new String(store.save(), StandardCharsets.UTF_8))
-                    .isEqualTo(new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8));
+                    .isEqualTo(new String(requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8));
         }
     }
 }

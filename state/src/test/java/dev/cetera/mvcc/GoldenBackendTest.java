@@ -1,12 +1,12 @@
 package dev.cetera.mvcc;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.schema.Backend;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -33,7 +33,7 @@ class GoldenBackendTest {
     private static List<String> keys(Store store) throws IOException {
         var allKeys = (Outcome.Success<RangeResult>) store.range(RangeQuery.between(new byte[1], new byte[1]));
         return allKeys.value().kvs().stream()
-                .map(kv -> new String(kv.key(), StandardCharsets.US_ASCII))
+                .map(kv -> new String(kv.key(), US_ASCII))
                 .toList();
     }
 
@@ -48,8 +48,7 @@ class GoldenBackendTest {
             assertThat(backend.consistentIndex()).isEqualTo(39);
             assertThat(keys(store)).containsExactly("bin", "dir/b", "fill1", "fill2", "foo", "lk", "t2");
             assertThat(restored.unfinishedCompaction()).isNull();
-            var leased = (Outcome.Success<RangeResult>)
-                    store.range(RangeQuery.singleKey("lk".getBytes(StandardCharsets.US_ASCII)));
+            var leased = (Outcome.Success<RangeResult>) store.range(RangeQuery.singleKey("lk".getBytes(US_ASCII)));
             var kv = leased.value().kvs().getFirst();
             assertThat(new Attachments(store).size().keys()).isOne();
             assertThat(new Attachments(store).keys(kv.lease(), -1, new byte[0], 2))

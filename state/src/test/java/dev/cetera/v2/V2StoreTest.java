@@ -1,5 +1,8 @@
 package dev.cetera.v2;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,10 +10,8 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.Request;
 import dev.cetera.golang.RawText;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,9 +42,9 @@ final class V2StoreTest {
 
     private void assertRejected(Request.Builder request, V2Error.Code code, String detail) {
         var indexBefore = store.index();
-        var saved = new String(store.save(), StandardCharsets.UTF_8).replaceAll("\"Stats\".*", "");
+        var saved = new String(store.save(), UTF_8).replaceAll("\"Stats\".*", "");
         assertThat(apply(request)).isEqualTo(new V2Outcome.Refused(new V2Error(code, detail, indexBefore)));
-        assertThat(new String(store.save(), StandardCharsets.UTF_8).replaceAll("\"Stats\".*", ""))
+        assertThat(new String(store.save(), UTF_8).replaceAll("\"Stats\".*", ""))
                 .isEqualTo(saved);
     }
 
@@ -54,9 +55,7 @@ final class V2StoreTest {
     }
 
     private List<String> childKeys(String path) {
-        return Objects.requireNonNull(node(path).nodes()).stream()
-                .map(V2Node::key)
-                .toList();
+        return requireNonNull(node(path).nodes()).stream().map(V2Node::key).toList();
     }
 
     @Test
@@ -152,13 +151,12 @@ final class V2StoreTest {
         applyOk(put("/1/d/e/f", "v"));
         var shallow =
                 ((V2Outcome.Listed) apply(request("QGET", "/1/d"))).listing().copy();
-        assertThat(Objects.requireNonNull(shallow.nodes()).getFirst().nodes()).isNull();
+        assertThat(requireNonNull(shallow.nodes()).getFirst().nodes()).isNull();
         var deep = ((V2Outcome.Listed) apply(request("QGET", "/1/d").setRecursive(true)))
                 .listing()
                 .copy();
-        var subdirectory = Objects.requireNonNull(deep.nodes()).getFirst();
-        assertThat(Objects.requireNonNull(subdirectory.nodes()).getFirst().value())
-                .isEqualTo("v");
+        var subdirectory = requireNonNull(deep.nodes()).getFirst();
+        assertThat(requireNonNull(subdirectory.nodes()).getFirst().value()).isEqualTo("v");
         assertThat(store.index()).isEqualTo(1);
     }
 
@@ -207,7 +205,7 @@ final class V2StoreTest {
         assertThat(refreshed.refresh()).isTrue();
         assertThat(refreshed.node().value()).isEqualTo("v");
         assertThat(refreshed.node().ttlSeconds()).isEqualTo(9);
-        assertThat(new String(store.save(), StandardCharsets.UTF_8)).contains(",\"refresh\":true}");
+        assertThat(new String(store.save(), UTF_8)).contains(",\"refresh\":true}");
     }
 
     @Test
@@ -229,13 +227,12 @@ final class V2StoreTest {
     void etcdSnapshotRoundTripsByteForByte(String name) throws IOException {
         var json = golden(name);
         store.recover(json);
-        assertThat(new String(store.save(), StandardCharsets.UTF_8))
-                .isEqualTo(new String(json, StandardCharsets.UTF_8));
+        assertThat(new String(store.save(), UTF_8)).isEqualTo(new String(json, UTF_8));
     }
 
     static byte[] golden(String name) throws IOException {
         try (var in = V2StoreTest.class.getResourceAsStream(name + ".json")) {
-            return Objects.requireNonNull(in, name).readAllBytes();
+            return requireNonNull(in, name).readAllBytes();
         }
     }
 
@@ -256,7 +253,7 @@ final class V2StoreTest {
             applyOk(put("/1/k" + i % 10, "v" + i));
         }
         var saved = store.save();
-        assertThat(new String(saved, StandardCharsets.UTF_8))
+        assertThat(new String(saved, UTF_8))
                 .contains(
                         "\"Size\":1000,\"Front\":17,\"Back\":17,\"Capacity\":1000},\"StartIndex\":18,\"LastIndex\":1017");
         var restored = new V2Store();
@@ -272,11 +269,11 @@ final class V2StoreTest {
                                                         "e": {"ExpireTime": "2030-01-02T03:04:05.5+01:00"}}}},
                           "Path": "/"},
                  "WatcherHub": {"EventHistory": {}}}
-                """.getBytes(StandardCharsets.UTF_8));
+                """.getBytes(UTF_8));
         assertThat(store.index()).isEqualTo(7);
         assertThat(node("/1/k")).isEqualTo(new V2Node("/1/k", "v", false, null, 0, null, 0, 3));
         assertThat(node("/1/e").expiration()).isEqualTo(Instant.parse("2030-01-02T02:04:05.5Z"));
-        assertThat(new String(store.save(), StandardCharsets.UTF_8)).contains("\"2030-01-02T02:04:05.5Z\"");
+        assertThat(new String(store.save(), UTF_8)).contains("\"2030-01-02T02:04:05.5Z\"");
         assertThat(applyOk(put("/1/k", "w")).node().modifiedIndex()).isEqualTo(8);
     }
 
@@ -289,8 +286,8 @@ final class V2StoreTest {
                    {"action":"set","node":{"key":"/1/a","value":"x","modifiedIndex":2,"createdIndex":2}}],
                    "Size":2,"Front":1,"Back":1,"Capacity":2},"StartIndex":2,"LastIndex":3}},
                  "CurrentIndex":3}
-                """.getBytes(StandardCharsets.UTF_8));
-        assertThat(new String(store.save(), StandardCharsets.UTF_8))
+                """.getBytes(UTF_8));
+        assertThat(new String(store.save(), UTF_8))
                 .contains("\"Size\":2,\"Front\":0,\"Back\":2,\"Capacity\":1000},\"StartIndex\":2,\"LastIndex\":3");
     }
 
@@ -313,8 +310,7 @@ final class V2StoreTest {
     void malformedSnapshotIsRejectedAndChangesNothing(String json) {
         applyOk(put("/1/k", "v"));
         var before = store.save();
-        assertThatThrownBy(() -> store.recover(json.getBytes(StandardCharsets.UTF_8)))
-                .isInstanceOf(V2FormatException.class);
+        assertThatThrownBy(() -> store.recover(json.getBytes(UTF_8))).isInstanceOf(V2FormatException.class);
         assertThat(store.save()).isEqualTo(before);
     }
 
@@ -331,7 +327,7 @@ final class V2StoreTest {
     }
 
     private static void assertUnreadable(String json, String message) {
-        assertThatThrownBy(() -> new V2Store().recover(json.getBytes(StandardCharsets.UTF_8)))
+        assertThatThrownBy(() -> new V2Store().recover(json.getBytes(UTF_8)))
                 .isInstanceOf(V2FormatException.class)
                 .hasMessageContaining(message);
     }
@@ -350,7 +346,7 @@ final class V2StoreTest {
     // ---- bytes that are not UTF-8 ----
 
     private static ByteString latin1(String bytes) {
-        return ByteString.copyFrom(bytes, StandardCharsets.ISO_8859_1);
+        return ByteString.copyFrom(bytes, ISO_8859_1);
     }
 
     private static Request.Builder putBytes(String path, String value) {
@@ -365,7 +361,7 @@ final class V2StoreTest {
                     .isInstanceOf(V2Outcome.Refused.class);
         }
         applyOk(putBytes("/1/k", "\200").setPrevValueBytes(latin1("\377\376")));
-        assertThat(RawText.bytes(Objects.requireNonNull(node("/1/k").value()))).isEqualTo(latin1("\200"));
+        assertThat(RawText.bytes(requireNonNull(node("/1/k").value()))).isEqualTo(latin1("\200"));
     }
 
     @Test
@@ -375,7 +371,7 @@ final class V2StoreTest {
             applyOk(putBytes(key, "v").setPrevExist(false));
         }
         assertThat(childKeys("/1"))
-                .map(key -> RawText.bytes(key).toString(StandardCharsets.ISO_8859_1))
+                .map(key -> RawText.bytes(key).toString(ISO_8859_1))
                 .isEqualTo(ordered);
     }
 
@@ -384,7 +380,7 @@ final class V2StoreTest {
     void aSnapshotReplacesEachInvalidByteAsGoDoes() throws IOException {
         applyOk(putBytes("/1/k\377", "\342\202"));
         applyOk(putBytes("/1/k\376", "first"));
-        assertThat(new String(store.save(), StandardCharsets.UTF_8))
+        assertThat(new String(store.save(), UTF_8))
                 .containsSubsequence(
                         "\"k\\ufffd\":{", "\"Value\":\"first\"", "\"k\\ufffd\":{", "\"Value\":\"\\ufffd\\ufffd\"");
         store.recover(store.save());

@@ -1,5 +1,8 @@
 package dev.cetera.disk;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,7 +17,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
@@ -184,11 +186,7 @@ class DiskContractTest {
         var bytes = new byte[2 * backedBytes];
         Arrays.fill(bytes, (byte) 1);
         for (var disk : List.of(new RealDisk(true), new RealDisk(false))) {
-            try (var backing = FileChannel.open(
-                            temp.resolve("f"),
-                            StandardOpenOption.CREATE,
-                            StandardOpenOption.READ,
-                            StandardOpenOption.WRITE);
+            try (var backing = FileChannel.open(temp.resolve("f"), CREATE, READ, WRITE);
                     var memory = disk.open(Path.of("/proc/self/mem"), OpenMode.WRITE);
                     var arena = Arena.ofConfined()) {
                 backing.truncate(0);

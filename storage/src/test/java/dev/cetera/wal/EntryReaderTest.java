@@ -1,5 +1,6 @@
 package dev.cetera.wal;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -131,7 +131,7 @@ class EntryReaderTest {
     void aScanFindsTheEntriesBeforeTheStartSnapshot() throws IOException {
         writeWithOverwrites();
         var start = snapshotAt(log.size() - 10);
-        var older = Objects.requireNonNull(restartAndScan(20, start));
+        var older = requireNonNull(restartAndScan(20, start));
         assertThat(older.base()).isEqualTo(20);
         assertThat(older.lastIndex()).isEqualTo(start.index());
         for (var entry : log.subList(19, (int) start.index())) {
@@ -147,8 +147,7 @@ class EntryReaderTest {
         wal.resetToSnapshot(new SnapshotMark(40, 2), ConfState.NONE, new HardState(2, 0, 40));
         assertThatThrownBy(() -> wal.reader().read(30, 30, 1)).hasMessageContaining("entry 30 is no longer in");
         write(2, 41, 60, 100);
-        assertThat(Objects.requireNonNull(restartAndScan(0, snapshotAt(90))).base())
-                .isEqualTo(40);
+        assertThat(requireNonNull(restartAndScan(0, snapshotAt(90))).base()).isEqualTo(40);
         assertReadable(41);
     }
 
@@ -157,8 +156,7 @@ class EntryReaderTest {
         write(1, 1, 60, 10);
         wal.saveSnapshot(new SnapshotMark(40, 2)); // etcd starts no new segment
         write(2, 41, 60, 100);
-        assertThat(Objects.requireNonNull(restartAndScan(0, snapshotAt(90))).base())
-                .isEqualTo(40);
+        assertThat(requireNonNull(restartAndScan(0, snapshotAt(90))).base()).isEqualTo(40);
     }
 
     @Test

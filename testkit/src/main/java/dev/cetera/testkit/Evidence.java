@@ -1,12 +1,14 @@
 package dev.cetera.testkit;
 
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -75,10 +77,7 @@ public final class Evidence implements BeforeAllCallback, AfterEachCallback, Aft
         if (context.getExecutionException().isPresent()) {
             failed = true;
             Files.writeString(
-                    directory().resolve("threads.txt"),
-                    context.getDisplayName() + "\n" + threadDump(),
-                    StandardOpenOption.CREATE,
-                    StandardOpenOption.APPEND);
+                    directory().resolve("threads.txt"), context.getDisplayName() + "\n" + threadDump(), CREATE, APPEND);
             printDirectory(context);
         }
     }

@@ -1,5 +1,7 @@
 package dev.cetera.ctl.print;
 
+import static java.util.stream.Collectors.joining;
+
 import com.google.protobuf.ByteString;
 import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.etcdserverpb.AuthRoleGetResponse;
@@ -9,7 +11,6 @@ import dev.cetera.api.etcdserverpb.AuthUserGetResponse;
 import dev.cetera.api.etcdserverpb.AuthUserListResponse;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.version.Feature;
-import java.util.stream.Collectors;
 
 /// Formats responses about users and roles.
 public final class AuthPrinter {
@@ -25,9 +26,7 @@ public final class AuthPrinter {
     public static Printable user(String name, AuthUserGetResponse response) {
         return Printable.of(response, out -> {
             out.line("User: " + name);
-            out.line(response.getRolesList().stream()
-                    .map(role -> " " + role)
-                    .collect(Collectors.joining("", "Roles:", "")));
+            out.line(response.getRolesList().stream().map(role -> " " + role).collect(joining("", "Roles:", "")));
         });
     }
 
@@ -41,7 +40,7 @@ public final class AuthPrinter {
                     Printable.header(out, response.getHeader());
                     out.line(response.getRolesList().stream()
                             .map(role -> " " + GoStrconv.quote(role))
-                            .collect(Collectors.joining("", "\"Roles\" :", "")));
+                            .collect(joining("", "\"Roles\" :", "")));
                 });
     }
 

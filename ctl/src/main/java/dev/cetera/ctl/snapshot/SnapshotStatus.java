@@ -1,5 +1,7 @@
 package dev.cetera.ctl.snapshot;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.cetera.bolt.Bolt;
 import dev.cetera.bolt.ReadTx;
 import dev.cetera.disk.CorruptionException;
@@ -10,7 +12,6 @@ import dev.cetera.schema.RecordCheck;
 import dev.cetera.schema.Snapshot;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
@@ -23,7 +24,7 @@ import java.util.zip.CRC32C;
 /// @param totalSize the size of all pages, in bytes
 /// @param storageVersion such as `3.6.0`; empty for files of older releases
 public record SnapshotStatus(long hash, long revision, long totalKeys, long totalSize, String storageVersion) {
-    private static final byte[] KEY = "key".getBytes(StandardCharsets.UTF_8);
+    private static final byte[] KEY = "key".getBytes(UTF_8);
 
     /// Computes the status. Checks all pages, and the checksums of a file from a data directory.
     ///
@@ -68,10 +69,6 @@ public record SnapshotStatus(long hash, long revision, long totalKeys, long tota
         var meta = tx.bucket(Bucket.META.bytes());
         var version = meta == null ? null : meta.get(MetaKey.STORAGE_VERSION.bytes());
         return new SnapshotStatus(
-                crc.getValue(),
-                revision,
-                keys,
-                tx.size(),
-                version == null ? "" : new String(version, StandardCharsets.UTF_8));
+                crc.getValue(), revision, keys, tx.size(), version == null ? "" : new String(version, UTF_8));
     }
 }

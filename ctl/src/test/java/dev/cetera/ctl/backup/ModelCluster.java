@@ -1,6 +1,7 @@
 package dev.cetera.ctl.backup;
 
-import com.google.protobuf.ByteString;
+import static com.google.protobuf.ByteString.copyFromUtf8;
+
 import dev.cetera.api.mvccpb.Event;
 import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.bolt.Bolt;
@@ -40,12 +41,10 @@ public final class ModelCluster {
         var events = new ArrayList<Event>();
         for (var change : changes) {
             var parts = change.replaceFirst("^-", "").split("[=@]", -1);
-            var keyValue = KeyValue.newBuilder()
-                    .setKey(ByteString.copyFromUtf8(parts[0]))
-                    .setModRevision(revision);
+            var keyValue = KeyValue.newBuilder().setKey(copyFromUtf8(parts[0])).setModRevision(revision);
             var previous = keys.get(parts[0]);
             if (parts.length > 1) {
-                keyValue.setValue(ByteString.copyFromUtf8(parts[1]))
+                keyValue.setValue(copyFromUtf8(parts[1]))
                         .setCreateRevision(previous == null ? revision : previous.getCreateRevision())
                         .setVersion(previous == null ? 1 : previous.getVersion() + 1)
                         .setLease(parts.length > 2 ? Long.parseLong(parts[2]) : 0);

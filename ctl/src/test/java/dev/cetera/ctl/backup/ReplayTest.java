@@ -1,5 +1,6 @@
 package dev.cetera.ctl.backup;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,7 +22,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -157,7 +157,7 @@ final class ReplayTest {
         assertThat(List.of(result.addedLeases(), result.unknownTtls())).containsExactly(2L, 1L);
         var ttls = new HashMap<Long, Long>();
         try (var tx = Bolt.view(disk, db)) {
-            var cursor = Objects.requireNonNull(tx.bucket(Bucket.LEASE.bytes())).cursor();
+            var cursor = requireNonNull(tx.bucket(Bucket.LEASE.bytes())).cursor();
             for (boolean more = cursor.first(); more; more = cursor.next()) {
                 var lease = Lease.parseFrom(cursor.value());
                 ttls.put(lease.getID(), lease.getTTL());
@@ -184,9 +184,7 @@ final class ReplayTest {
 
         assertThat(restore(2, COMPACTING).alarmsCleared()).isEqualTo(1);
         try (var tx = Bolt.view(disk, db)) {
-            assertThat(Objects.requireNonNull(tx.bucket(Bucket.ALARM.bytes()))
-                            .cursor()
-                            .first())
+            assertThat(requireNonNull(tx.bucket(Bucket.ALARM.bytes())).cursor().first())
                     .isFalse();
         }
     }

@@ -2,6 +2,7 @@ package dev.cetera.lab.campaign;
 
 import dev.cetera.api.etcdserverpb.AlarmMember;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.RawConnection;
@@ -86,14 +87,12 @@ final class DiskFaults {
         var maintenance = MaintenanceGrpc.newBlockingStub(rawConnection.channel());
         var alarms = maintenance
                 .withDeadlineAfter(CALL_TIMEOUT)
-                .alarm(AlarmRequest.newBuilder()
-                        .setAction(AlarmRequest.AlarmAction.GET)
-                        .build());
+                .alarm(AlarmRequest.newBuilder().setAction(AlarmAction.GET).build());
         for (AlarmMember alarm : alarms.getAlarmsList()) {
             var _ = maintenance
                     .withDeadlineAfter(CALL_TIMEOUT)
                     .alarm(AlarmRequest.newBuilder()
-                            .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+                            .setAction(AlarmAction.DEACTIVATE)
                             .setMemberID(alarm.getMemberID())
                             .setAlarm(alarm.getAlarm())
                             .build());

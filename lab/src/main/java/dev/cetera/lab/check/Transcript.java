@@ -1,5 +1,7 @@
 package dev.cetera.lab.check;
 
+import static java.util.stream.Collectors.joining;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
@@ -28,7 +30,6 @@ import dev.cetera.lab.history.Outcome;
 import dev.cetera.lab.history.Watch;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Collectors;
 
 /// Formats a history as text in etcdctl-like syntax, with one line per operation and per watch response.
 public final class Transcript {
@@ -110,7 +111,7 @@ public final class Transcript {
             case RangeRequest range -> range(range);
             case TxnRequest txn ->
                 "txn if "
-                        + txn.getCompareList().stream().map(Transcript::compare).collect(Collectors.joining(" && "))
+                        + txn.getCompareList().stream().map(Transcript::compare).collect(joining(" && "))
                         + " then " + ops(txn.getSuccessList()) + " else " + ops(txn.getFailureList());
             case CompactionRequest compaction -> "compact " + compaction.getRevision();
             case LeaseGrantRequest grant ->
@@ -167,7 +168,7 @@ public final class Transcript {
                     case REQUEST_TXN -> request(op.getRequestTxn());
                     case REQUEST_NOT_SET -> "nothing";
                 })
-                .collect(Collectors.joining("; ", "{", "}"));
+                .collect(joining("; ", "{", "}"));
     }
 
     private static String response(Message response) {
@@ -183,9 +184,7 @@ public final class Transcript {
                 "count " + range.getCount() + kvs(range.getKvsList()) + (range.getMore() ? " and more" : "");
             case TxnResponse txn ->
                 (txn.getSucceeded() ? "then " : "else ")
-                        + txn.getResponsesList().stream()
-                                .map(Transcript::op)
-                                .collect(Collectors.joining("; ", "{", "}"));
+                        + txn.getResponsesList().stream().map(Transcript::op).collect(joining("; ", "{", "}"));
             default -> response.getDescriptorForType().getName() + "{" + raw(withoutHeader(response)) + "}";
         };
     }
@@ -206,7 +205,7 @@ public final class Transcript {
     }
 
     private static String kvs(List<KeyValue> kvs) {
-        return kvs.isEmpty() ? "" : kvs.stream().map(Transcript::kv).collect(Collectors.joining(", ", ": ", ""));
+        return kvs.isEmpty() ? "" : kvs.stream().map(Transcript::kv).collect(joining(", ", ": ", ""));
     }
 
     static String kv(KeyValue kv) {
@@ -248,7 +247,7 @@ public final class Transcript {
                 + (response.getFragment() ? " fragment" : "")
                 + response.getEventsList().stream()
                         .map(event -> " " + event(event))
-                        .collect(Collectors.joining());
+                        .collect(joining());
     }
 
     static String event(Event event) {

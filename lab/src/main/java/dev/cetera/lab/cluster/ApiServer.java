@@ -5,7 +5,8 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -79,22 +80,17 @@ public final class ApiServer implements AutoCloseable {
     }
 
     public String get(String path) throws IOException, InterruptedException {
-        return http.send(request(path).build(), HttpResponse.BodyHandlers.ofString())
-                .body();
+        return http.send(request(path).build(), BodyHandlers.ofString()).body();
     }
 
     public Stream<String> watch(String path) throws IOException, InterruptedException {
-        return http.send(request(path).build(), HttpResponse.BodyHandlers.ofLines())
-                .body();
+        return http.send(request(path).build(), BodyHandlers.ofLines()).body();
     }
 
     /// Returns the HTTP status.
     public int post(String path, String json) throws IOException, InterruptedException {
-        var request = request(path)
-                .header("Content-Type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofString(json));
-        return http.send(request.build(), HttpResponse.BodyHandlers.discarding())
-                .statusCode();
+        var request = request(path).header("Content-Type", "application/json").POST(BodyPublishers.ofString(json));
+        return http.send(request.build(), BodyHandlers.discarding()).statusCode();
     }
 
     /// Returns a configuration for clients such as Helm.

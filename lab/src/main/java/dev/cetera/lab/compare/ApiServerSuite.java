@@ -1,8 +1,9 @@
 package dev.cetera.lab.compare;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.cetera.lab.cluster.ApiServer;
 import java.io.IOException;
-import java.util.Objects;
 
 /// Measures the cost of serving as the store of a real kube-apiserver. Stateless.
 final class ApiServerSuite {
@@ -19,9 +20,7 @@ final class ApiServerSuite {
         var cluster = run.cluster();
         var member = cluster.member(0);
         try (var api = new ApiServer(
-                member.log().resolveSibling(""),
-                Objects.requireNonNull(run.cluster().tls()),
-                member.endpoint())) {
+                member.log().resolveSibling(""), requireNonNull(run.cluster().tls()), member.endpoint())) {
             api.awaitReady();
             cluster.eventually("the default namespace exists", () -> create(api) == CREATED);
             double cpuBefore = Run.cpuSeconds(cluster);

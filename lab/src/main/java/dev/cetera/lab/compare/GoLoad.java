@@ -4,6 +4,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.ReferencePrograms;
 import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,9 +37,7 @@ final class GoLoad implements AutoCloseable {
             command.addAll(List.of("-ca=" + tls.caFile(), "-cert=" + tls.certificate(), "-key=" + tls.key()));
         }
         cluster.members().stream().map(Member::endpoint).forEach(command::add);
-        process = new ProcessBuilder(command)
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
+        process = new ProcessBuilder(command).redirectError(Redirect.INHERIT).start();
     }
 
     /// Runs one command to completion.

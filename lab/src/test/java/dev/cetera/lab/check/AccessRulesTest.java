@@ -4,6 +4,11 @@ import static dev.cetera.lab.check.HistoryBuilder.bytes;
 import static dev.cetera.lab.check.HistoryBuilder.delete;
 import static dev.cetera.lab.check.HistoryBuilder.get;
 import static dev.cetera.lab.check.HistoryBuilder.put;
+import static dev.cetera.rpc.GrpcRequests.authenticateRequest;
+import static dev.cetera.rpc.GrpcRequests.changePasswordRequest;
+import static dev.cetera.rpc.GrpcRequests.grantPermissionRequest;
+import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;
+import static dev.cetera.rpc.GrpcRequests.userAddRequest;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
@@ -14,14 +19,9 @@ import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.etcdserverpb.AuthDisableRequest;
 import dev.cetera.api.etcdserverpb.AuthEnableRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleDeleteRequest;
-import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleRevokePermissionRequest;
-import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
-import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
 import dev.cetera.api.etcdserverpb.AuthUserDeleteRequest;
-import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cetera.api.etcdserverpb.AuthUserRevokeRoleRequest;
-import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.Compare;
 import dev.cetera.api.etcdserverpb.HashKVRequest;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
@@ -51,19 +51,14 @@ class AccessRulesTest {
 
     AccessRulesTest() {
         callAsRoot(grant(Permission.Type.READWRITE, "b", "d"));
-        callAsRoot(
-                AuthUserGrantRoleRequest.newBuilder().setUser("u").setRole("r").build());
+        callAsRoot(grantRoleRequest("u", "r"));
         callAsRoot(AuthEnableRequest.getDefaultInstance());
     }
 
     private static Message grant(Permission.Type type, String key, String end) {
-        return AuthRoleGrantPermissionRequest.newBuilder()
-                .setName("r")
-                .setPerm(Permission.newBuilder()
-                        .setPermType(type)
-                        .setKey(bytes(key))
-                        .setRangeEnd(bytes(end)))
-                .build();
+        return grantPermissionRequest(
+                "r",
+                Permission.newBuilder().setPermType(type).setKey(bytes(key)).setRangeEnd(bytes(end)));
     }
 
     private static Message revokePermission() {
@@ -194,20 +189,11 @@ class AccessRulesTest {
     // Passwords and root-only calls
 
     private void addUserWithPassword(String password) {
-        callAsRoot(AuthUserAddRequest.newBuilder()
-                .setName("u")
-                .setPassword(password)
-                .build());
+        callAsRoot(userAddRequest("u", password));
     }
 
     private void authenticate(String password, Outcome outcome) {
-        call(
-                "",
-                AuthenticateRequest.newBuilder()
-                        .setName("u")
-                        .setPassword(password)
-                        .build(),
-                outcome);
+        call("", authenticateRequest("u", password), outcome);
     }
 
     @Test
@@ -222,10 +208,7 @@ class AccessRulesTest {
     @Test
     void authenticationWithAReplacedPasswordIsAViolation() {
         addUserWithPassword("old");
-        callAsRoot(AuthUserChangePasswordRequest.newBuilder()
-                .setName("u")
-                .setPassword("new")
-                .build());
+        callAsRoot(changePasswordRequest("u", "new"));
         authenticate("new", SUCCEEDED);
         authenticate("old", AUTH_FAILED);
         assertValid();

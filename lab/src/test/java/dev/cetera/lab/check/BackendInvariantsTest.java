@@ -1,9 +1,9 @@
 package dev.cetera.lab.check;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Membership;
@@ -44,10 +44,7 @@ class BackendInvariantsTest {
     }
 
     private static byte[] record(String key) {
-        return KeyValue.newBuilder()
-                .setKey(ByteString.copyFromUtf8(key))
-                .build()
-                .toByteArray();
+        return KeyValue.newBuilder().setKey(copyFromUtf8(key)).build().toByteArray();
     }
 
     private Optional<String> findViolation(Member... members) throws IOException {

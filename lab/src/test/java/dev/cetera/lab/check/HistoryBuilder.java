@@ -1,5 +1,7 @@
 package dev.cetera.lab.check;
 
+import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
@@ -48,10 +50,7 @@ final class HistoryBuilder {
     }
 
     static DeleteRangeRequest deleteAll() {
-        return DeleteRangeRequest.newBuilder()
-                .setKey(ByteString.copyFrom(new byte[1]))
-                .setRangeEnd(ByteString.copyFrom(new byte[1]))
-                .build();
+        return deleteRangeRequest(ByteString.copyFrom(new byte[1]), ByteString.copyFrom(new byte[1]));
     }
 
     static RangeRequest get(String key) {

@@ -6,6 +6,7 @@ import static dev.cetera.lab.check.HistoryBuilder.put;
 import static dev.cetera.lab.check.HistoryBuilder.revoke;
 import static dev.cetera.lab.check.HistoryBuilder.watchAll;
 import static dev.cetera.lab.check.RandomHistory.SECOND;
+import static dev.cetera.rpc.GrpcRequests.timeToLiveWithKeysRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -15,7 +16,6 @@ import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cetera.api.etcdserverpb.LeaseLeasesRequest;
 import dev.cetera.api.etcdserverpb.LeaseLeasesResponse;
 import dev.cetera.api.etcdserverpb.LeaseStatus;
-import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.lab.history.Operation;
 import dev.cetera.lab.history.Outcome;
@@ -262,7 +262,7 @@ class LeaseRulesTest {
 
     private HistoryBuilder addTimeToLive(LeaseTimeToLiveResponse.Builder response) {
         return historyBuilder.respondWith(
-                LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build(),
+                timeToLiveWithKeysRequest(7),
                 response.setHeader(RandomHistory.header(2)).setID(7).build());
     }
 

@@ -1,5 +1,6 @@
 package dev.cetera.lab.client;
 
+import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -14,7 +15,6 @@ import dev.cetera.client.concurrency.Mutex;
 import dev.cetera.client.concurrency.Session;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import java.net.URI;
 import java.time.Duration;
@@ -113,7 +113,7 @@ class LateRequestTest {
                 var waiter = Session.open(client, TIMEOUT)) {
             var held = new Mutex(owner, "m").lock();
             var future = CompletableFuture.supplyAsync(() -> new Mutex(waiter, "m").lock());
-            Await.await(
+            await(
                     "two in the queue",
                     TIMEOUT,
                     () -> direct.kv().get(KeyRange.prefix("m/")).count() == 2);
@@ -134,8 +134,7 @@ class LateRequestTest {
         try (var firstSession = Session.open(client, TIMEOUT);
                 var secondSession = Session.open(direct, TIMEOUT)) {
             var future = CompletableFuture.runAsync(() -> new DoubleBarrier(firstSession, "d", 2).enter());
-            Await.await(
-                    "one waits", TIMEOUT, () -> member.get("/metrics").body().contains("mvcc_watcher_total 1"));
+            await("one waits", TIMEOUT, () -> member.get("/metrics").body().contains("mvcc_watcher_total 1"));
             proxy.stallBothDirections();
             new DoubleBarrier(secondSession, "d", 2).enter();
             direct.kv().put("x", "1");

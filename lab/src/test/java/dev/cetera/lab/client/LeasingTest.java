@@ -1,5 +1,6 @@
 package dev.cetera.lab.client;
 
+import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,7 +21,6 @@ import dev.cetera.client.leasing.Leasing;
 import dev.cetera.client.leasing.LeasingOption;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import java.io.IOException;
 import java.net.URI;
@@ -185,7 +185,7 @@ class LeasingTest {
         // The write has an unknown outcome, so the cached value must not be served.
         assertThatThrownBy(() -> kv.within(Duration.ofMillis(200)).get("k")).isInstanceOf(DeadlineException.class);
         member.resume();
-        Await.await(
+        await(
                 "it is owned again",
                 TIMEOUT,
                 () -> kv.get("k").kvs().equals(client.kv().get("k").kvs()) && leasing.size() == keys.size());
@@ -260,7 +260,7 @@ class LeasingTest {
         assertThat(kv.get("k").count() + kv.get("own").count()).isZero();
         List.of("1", "2", "1", "3").forEach(kv::get);
         assertThat(leasing.size()).isEqualTo(2);
-        Await.await(
+        await(
                 "one is given up",
                 TIMEOUT,
                 () -> !client.kv().get(KeyRange.prefix("leasing/")).kvs().stream()
@@ -305,7 +305,7 @@ class LeasingTest {
         }
         pendingWrite.get(30, TimeUnit.SECONDS);
         assertThat(text(owner.kv(), "k")).isEqualTo("new");
-        Await.await("the key is owned again", TIMEOUT, () -> owner.kv().get("k").count() == 1 && owner.size() == 1);
+        await("the key is owned again", TIMEOUT, () -> owner.kv().get("k").count() == 1 && owner.size() == 1);
     }
 
     @ParameterizedTest
@@ -370,7 +370,7 @@ class LeasingTest {
         owner.kv().get("k");
         proxy.stallBothDirections();
         var pendingWrite = other.within(TIMEOUT).async().put("k", "new");
-        Await.await("revoked", TIMEOUT, () -> text(direct.kv(), "leasing/k").equals("REVOKE"));
+        await("revoked", TIMEOUT, () -> text(direct.kv(), "leasing/k").equals("REVOKE"));
         direct.kv().put("x", "1");
         direct.kv().compact(direct.kv().put("x", "2").header().revision());
         pendingWrite.get(30, TimeUnit.SECONDS);
@@ -394,12 +394,11 @@ class LeasingTest {
         var direct = client(member).kv();
         for (Op write : List.<Op>of(Op.put("k", "late"), Op.delete(KeyRange.prefix("k")))) {
             owner.kv().put("k", "early");
-            Await.await("it is owned", TIMEOUT, () -> owner.kv().get("k").count() == 1 && owner.size() == 1);
+            await("it is owned", TIMEOUT, () -> owner.kv().get("k").count() == 1 && owner.size() == 1);
             proxy.stall();
             assertThatThrownBy(() -> owner.kv().within(Duration.ofMillis(200)).run(write))
                     .isInstanceOf(DeadlineException.class);
-            Await.await(
-                    "it is known again", TIMEOUT, () -> text(owner.kv(), "k").equals(text(direct, "k")));
+            await("it is known again", TIMEOUT, () -> text(owner.kv(), "k").equals(text(direct, "k")));
             proxy.resume(TIMEOUT);
             assertThat(owner.kv().get("k").kvs()).isEqualTo(direct.get("k").kvs());
         }

@@ -1,8 +1,8 @@
 package dev.cetera.lab.interop;
 
+import static dev.cetera.lab.cluster.Cluster.WAIT_TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.CommandLines.Line;
@@ -85,14 +85,14 @@ final class BackupProcess implements AutoCloseable {
 
     /// Waits until the last range belongs to the chain and reaches the revision.
     void awaitRestorable(int chain, long revision) {
-        Await.await("chain " + chain + " reaches revision " + revision + "; see " + log, Cluster.WAIT_TIMEOUT, () -> {
+        Await.await("chain " + chain + " reaches revision " + revision + "; see " + log, WAIT_TIMEOUT, () -> {
             var lastRow = runOffline("list").out().lines().toList().getLast().split(", ", -1);
             return Integer.parseInt(lastRow[0]) == chain && Long.parseLong(lastRow[3]) >= revision;
         });
     }
 
     void awaitLog(String text) {
-        Await.await(log + " has: " + text, Cluster.WAIT_TIMEOUT, () -> log().contains(text));
+        Await.await(log + " has: " + text, WAIT_TIMEOUT, () -> log().contains(text));
     }
 
     boolean isAlive() {
@@ -104,8 +104,7 @@ final class BackupProcess implements AutoCloseable {
     }
 
     int awaitExit() throws InterruptedException {
-        assertThat(process.waitFor(Cluster.WAIT_TIMEOUT.toSeconds(), TimeUnit.SECONDS))
-                .isTrue();
+        assertThat(process.waitFor(WAIT_TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
         return process.exitValue();
     }
 

@@ -1,5 +1,6 @@
 package dev.cetera.lab.interop;
 
+import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -140,8 +141,7 @@ class BadInputInteropTest {
     private void checkInvalidTxns() {
         RequestOp putX = op(put("x"));
         RequestOp deleteX = RequestOp.newBuilder()
-                .setRequestDeleteRange(
-                        DeleteRangeRequest.newBuilder().setKey(key("w")).setRangeEnd(key("z")))
+                .setRequestDeleteRange(deleteRangeRequest(key("w"), key("z")))
                 .build();
         RequestOp rangeA = RequestOp.newBuilder().setRequestRange(range()).build();
         assertRejected(DUPLICATE_KEY, () -> kv.txn(txn(putX, putX)));

@@ -1,11 +1,12 @@
 package dev.cetera.lab.interop;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
@@ -34,7 +35,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -240,8 +240,7 @@ class ClientApiByReleaseInteropTest {
     }
 
     private static void callGrpc(RawConnection connection, String release, List<String> lines) throws Exception {
-        var health = HealthGrpc.newBlockingStub(connection.channel())
-                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        var health = HealthGrpc.newBlockingStub(connection.channel()).withDeadlineAfter(TIMEOUT.toSeconds(), SECONDS);
         for (var service : List.of("", "other")) {
             lines.add(outcome(() -> health.check(
                     HealthCheckRequest.newBuilder().setService(service).build())));
@@ -257,9 +256,8 @@ class ClientApiByReleaseInteropTest {
         if (release.equals("3.7")) {
             KVGrpc.KVBlockingStub kv = connection.kv(TIMEOUT);
             for (int i = 0; i < 25; i++) {
-                var _ = kv.put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("k" + i))
-                        .build());
+                var _ = kv.put(
+                        PutRequest.newBuilder().setKey(copyFromUtf8("k" + i)).build());
             }
             for (var text : RANGE_STREAM_REQUESTS) {
                 lines.add(text + " -> "

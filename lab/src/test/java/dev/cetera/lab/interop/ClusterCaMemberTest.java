@@ -1,5 +1,7 @@
 package dev.cetera.lab.interop;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,7 +14,6 @@ import dev.cetera.lab.cluster.Ports;
 import dev.cetera.testkit.Evidence;
 import dev.cetera.tls.CommonName;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -94,9 +95,7 @@ class ClusterCaMemberTest {
 
         try (var openSocket = connect(resumingContext, clientPort)) {
             // A response shows that the member has admitted the connection.
-            openSocket
-                    .getOutputStream()
-                    .write("GET /version HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            openSocket.getOutputStream().write("GET /version HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(US_ASCII));
             assertThat(openSocket.getInputStream().read()).isEqualTo('H');
             newClient.runOk("ca rotate --drop " + caFile);
 
@@ -256,8 +255,8 @@ class ClusterCaMemberTest {
 
     private static String get(SSLSocket socket, String path) throws IOException {
         var request = "GET " + path + " HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
-        socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-        return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        socket.getOutputStream().write(request.getBytes(US_ASCII));
+        return new String(socket.getInputStream().readAllBytes(), UTF_8);
     }
 
     private long sessionStart(SSLContext context) throws IOException {

@@ -1,9 +1,9 @@
 package dev.cetera.lab.interop;
 
+import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
@@ -14,7 +14,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
@@ -69,7 +69,7 @@ class ConcurrentLargeValuesInteropTest {
         var connections = Stream.generate(() -> evidence.closing(new RawConnection(member)))
                 .limit(CLIENTS)
                 .toList();
-        var put = PutRequest.newBuilder().setKey(KEY).setValue(VALUE).build();
+        var put = putRequest(KEY, VALUE);
         var range = RangeRequest.newBuilder().setKey(KEY).build();
 
         runConcurrently(i -> () -> connections.get(i).kv(Cluster.WAIT_TIMEOUT).put(put));
@@ -98,12 +98,10 @@ class ConcurrentLargeValuesInteropTest {
         var range = post("range", "{\"key\":\"YQ==\"}");
         try (var http =
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+            runConcurrently(_ -> () ->
+                    assertThat(http.send(put, BodyHandlers.ofString()).body()).contains("\"revision\""));
             runConcurrently(_ -> () -> assertThat(
-                            http.send(put, HttpResponse.BodyHandlers.ofString()).body())
-                    .contains("\"revision\""));
-            runConcurrently(_ -> () -> assertThat(http.send(range, HttpResponse.BodyHandlers.ofByteArray())
-                            .body()
-                            .length)
+                            http.send(range, BodyHandlers.ofByteArray()).body().length)
                     .isGreaterThan(json.length()));
         }
         assertNoRefusals();

@@ -1,18 +1,20 @@
 package dev.cetera.lab.interop;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
+import static dev.cetera.rpc.GrpcRequests.physicalCompactionRequest;
+import static dev.cetera.rpc.GrpcRequests.putRequest;
+import static dev.cetera.rpc.GrpcRequests.timeToLiveWithKeysRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
-import dev.cetera.api.etcdserverpb.CompactionRequest;
-import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.HashRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrpc;
-import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
@@ -99,10 +101,8 @@ class DataDirHandoverInteropTest {
             rawConnection.putAll(4_000, i -> put("big/" + i % 200, "v" + i + "x".repeat(15_000)));
             Await.await("the file is large", Duration.ofSeconds(30), () -> dbSize(rawConnection) > 50_000_000);
             KVGrpc.newBlockingStub(rawConnection.channel())
-                    .compact(CompactionRequest.newBuilder()
-                            .setRevision(rawConnection.hash().getHeader().getRevision())
-                            .setPhysical(true)
-                            .build());
+                    .compact(physicalCompactionRequest(
+                            rawConnection.hash().getHeader().getRevision()));
             Await.await("the file is small", Duration.ofSeconds(60), () -> dbSize(rawConnection) < 12_000_000);
             ceteraHash = rawConnection.hash();
         }
@@ -174,22 +174,16 @@ class DataDirHandoverInteropTest {
                 .getID();
         rawConnection.putAll(PUTS / 2, i -> put("key/" + i % KEYS, "first " + i + "x".repeat(200)));
         long middleRevision = kv.put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("mortal"))
-                        .setValue(ByteString.copyFromUtf8("x"))
+                        .setKey(copyFromUtf8("mortal"))
+                        .setValue(copyFromUtf8("x"))
                         .setLease(lease)
                         .build())
                 .getHeader()
                 .getRevision();
         rawConnection.putAll(PUTS / 2, i -> put("key/" + i * 7 % KEYS, "second " + i));
-        var deleted = kv.deleteRange(DeleteRangeRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("key/10"))
-                .setRangeEnd(ByteString.copyFromUtf8("key/11"))
-                .build());
+        var deleted = kv.deleteRange(deleteRangeRequest(copyFromUtf8("key/10"), copyFromUtf8("key/11")));
         assertThat(deleted.getDeleted()).isEqualTo(111);
-        kv.compact(CompactionRequest.newBuilder()
-                .setRevision(middleRevision)
-                .setPhysical(true)
-                .build());
+        kv.compact(physicalCompactionRequest(middleRevision));
         rawConnection.putAll(KEYS / 2, i -> put("key/" + i * 2, "third " + i));
         return lease;
     }
@@ -358,28 +352,20 @@ class DataDirHandoverInteropTest {
     }
 
     private static void assertLeaseHoldsItsKey(RawConnection rawConnection, long lease) {
-        var response = LeaseGrpc.newBlockingStub(rawConnection.channel())
-                .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
-                        .setID(lease)
-                        .setKeys(true)
-                        .build());
+        var response =
+                LeaseGrpc.newBlockingStub(rawConnection.channel()).leaseTimeToLive(timeToLiveWithKeysRequest(lease));
         assertThat(response.getGrantedTTL()).isEqualTo(3600);
-        assertThat(response.getKeysList()).containsExactly(ByteString.copyFromUtf8("mortal"));
+        assertThat(response.getKeysList()).containsExactly(copyFromUtf8("mortal"));
     }
 
     private static String value(RawConnection rawConnection, String key) {
         var response = KVGrpc.newBlockingStub(rawConnection.channel())
-                .range(RangeRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .build());
+                .range(RangeRequest.newBuilder().setKey(copyFromUtf8(key)).build());
         return response.getKvsCount() == 0 ? "" : response.getKvs(0).getValue().toStringUtf8();
     }
 
     private static PutRequest put(String key, String value) {
-        return PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(key))
-                .setValue(ByteString.copyFromUtf8(value))
-                .build();
+        return putRequest(copyFromUtf8(key), copyFromUtf8(value));
     }
 
     /// A member whose data directory is made of the files in the test resource folder `golden`.

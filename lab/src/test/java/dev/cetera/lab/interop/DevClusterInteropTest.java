@@ -1,8 +1,8 @@
 package dev.cetera.lab.interop;
 
+import static dev.cetera.lab.cluster.Cluster.WAIT_TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Await;
@@ -48,10 +48,7 @@ class DevClusterInteropTest {
                     .orElseThrow()
                     .destroyForcibly();
             awaitOutput(output, "s2 exited with code 137, and restarts");
-            Await.await(
-                    "a put succeeds",
-                    Cluster.WAIT_TIMEOUT,
-                    () -> ctl.run("put k v").code() == 0);
+            Await.await("a put succeeds", WAIT_TIMEOUT, () -> ctl.run("put k v").code() == 0);
 
             var children = dev.children().toList();
             dev.destroy();
@@ -103,7 +100,7 @@ class DevClusterInteropTest {
     }
 
     private static void awaitOutput(Path output, String text) {
-        Await.await(text, Cluster.WAIT_TIMEOUT, () -> Files.readString(output).contains(text));
+        Await.await(text, WAIT_TIMEOUT, () -> Files.readString(output).contains(text));
     }
 
     /// Returns the first of `count` consecutive free ports.

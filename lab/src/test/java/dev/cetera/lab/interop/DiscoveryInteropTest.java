@@ -11,7 +11,7 @@ import dev.cetera.testkit.Evidence;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -30,8 +30,7 @@ class DiscoveryInteropTest {
             var sizeRequest = HttpRequest.newBuilder(URI.create(url + "/_config/size?value=2"))
                     .PUT(HttpRequest.BodyPublishers.noBody())
                     .build();
-            assertThat(http.send(sizeRequest, HttpResponse.BodyHandlers.discarding())
-                            .statusCode())
+            assertThat(http.send(sizeRequest, BodyHandlers.discarding()).statusCode())
                     .isEqualTo(201);
 
             bootstrap("3.3", "--discovery=" + url, "--discovery-fallback=exit");

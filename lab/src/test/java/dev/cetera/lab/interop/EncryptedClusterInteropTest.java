@@ -1,5 +1,6 @@
 package dev.cetera.lab.interop;
 
+import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -71,9 +72,6 @@ class EncryptedClusterInteropTest {
     }
 
     private static PutRequest put(String key, long value) {
-        return PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(key))
-                .setValue(ByteString.copyFromUtf8("value " + value))
-                .build();
+        return putRequest(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8("value " + value));
     }
 }

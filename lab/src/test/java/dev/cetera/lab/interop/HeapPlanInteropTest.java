@@ -1,5 +1,10 @@
 package dev.cetera.lab.interop;
 
+import static dev.cetera.lab.cluster.Cluster.WAIT_TIMEOUT;
+import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
+import static dev.cetera.rpc.GrpcRequests.putOp;
+import static dev.cetera.rpc.GrpcRequests.rangeRequest;
+import static dev.cetera.rpc.GrpcRequests.watchRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -10,7 +15,6 @@ import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleDeleteRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
-import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
@@ -19,7 +23,6 @@ import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
-import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
@@ -39,7 +42,7 @@ import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -140,11 +143,8 @@ class HeapPlanInteropTest {
 
         endLoad();
         cluster.eventually("only the state borrows", () -> scrape().value("cetera_memory_pool_used_bytes") <= 72 * MIB);
-        var kv = evidence.closing(new RawConnection(member)).kv(Cluster.WAIT_TIMEOUT);
-        var deleted = kv.deleteRange(DeleteRangeRequest.newBuilder()
-                .setKey(longKey(0))
-                .setRangeEnd(longKey(5000))
-                .build());
+        var kv = evidence.closing(new RawConnection(member)).kv(WAIT_TIMEOUT);
+        var deleted = kv.deleteRange(deleteRangeRequest(longKey(0), longKey(5000)));
         var _ = kv.compact(CompactionRequest.newBuilder()
                 .setRevision(deleted.getHeader().getRevision())
                 .build());
@@ -192,7 +192,7 @@ class HeapPlanInteropTest {
     }
 
     private AuthGrpc.AuthBlockingStub auth() {
-        return AuthGrpc.newBlockingStub(cluster.connection(member).channel()).withDeadlineAfter(Cluster.WAIT_TIMEOUT);
+        return AuthGrpc.newBlockingStub(cluster.connection(member).channel()).withDeadlineAfter(WAIT_TIMEOUT);
     }
 
     private void fillWatchers() throws InterruptedException {
@@ -261,10 +261,7 @@ class HeapPlanInteropTest {
 
     /// A range with an end, which the member streams in chunks.
     private static RangeRequest largeRange() {
-        return RangeRequest.newBuilder()
-                .setKey(largeKey(0))
-                .setRangeEnd(largeKey(1))
-                .build();
+        return rangeRequest(largeKey(0), largeKey(1));
     }
 
     private void putLarge(int i) {
@@ -282,15 +279,14 @@ class HeapPlanInteropTest {
     private Status putKeys(int firstIndex) {
         var txn = TxnRequest.newBuilder();
         for (int i = 0; i < TXN_OPS; i++) {
-            txn.addSuccess(
-                    RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(longKey(firstIndex + i))));
+            txn.addSuccess(putOp(PutRequest.newBuilder().setKey(longKey(firstIndex + i))));
         }
         return write(txn);
     }
 
     private Status write(TxnRequest.Builder txn) {
         try {
-            var _ = cluster.connection(member).kv(Cluster.WAIT_TIMEOUT).txn(txn.build());
+            var _ = cluster.connection(member).kv(WAIT_TIMEOUT).txn(txn.build());
             return Status.OK;
         } catch (StatusRuntimeException e) {
             return e.getStatus();
@@ -302,10 +298,7 @@ class HeapPlanInteropTest {
                 .setKey(longKey(0))
                 .setRangeEnd(longKey(keyCount))
                 .setCountOnly(true);
-        return cluster.connection(member)
-                .kv(Cluster.WAIT_TIMEOUT)
-                .range(count.build())
-                .getCount();
+        return cluster.connection(member).kv(WAIT_TIMEOUT).range(count.build()).getCount();
     }
 
     /// Opens a connection whose flow-control window is so small that unread responses stay in the member.
@@ -341,9 +334,7 @@ class HeapPlanInteropTest {
         var call = call(channel, WatchGrpc.getWatchMethod(), new Metadata(), received);
         call.request(responses);
         for (var key : watchedKeys) {
-            call.sendMessage(WatchRequest.newBuilder()
-                    .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key))
-                    .build());
+            call.sendMessage(watchRequest(WatchCreateRequest.newBuilder().setKey(key)));
         }
         await(received, 1 + responses);
     }
@@ -358,7 +349,7 @@ class HeapPlanInteropTest {
     }
 
     private static void await(Semaphore received, int count) throws InterruptedException {
-        assertThat(received.tryAcquire(count, Cluster.WAIT_TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+        assertThat(received.tryAcquire(count, WAIT_TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                 .isTrue();
     }
 
@@ -393,10 +384,9 @@ class HeapPlanInteropTest {
 
     private Scrape scrape() throws IOException, InterruptedException {
         var request = HttpRequest.newBuilder(URI.create(member.endpoint() + "/metrics"))
-                .timeout(Cluster.WAIT_TIMEOUT)
+                .timeout(WAIT_TIMEOUT)
                 .build();
-        return new Scrape(
-                http.send(request, HttpResponse.BodyHandlers.ofString()).body());
+        return new Scrape(http.send(request, BodyHandlers.ofString()).body());
     }
 
     private record Scrape(String text) {

@@ -1,12 +1,12 @@
 package dev.cetera.lab.interop;
 
+import static dev.cetera.testkit.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
@@ -113,14 +113,13 @@ class JetcdAuthInteropTest {
                                         event.getKeyValue().getKey().toString(UTF_8))))) {
             get(kv.put(bytes("hers/1"), bytes("x")));
             long startNanos = System.nanoTime();
-            Await.await(
-                    "the token has expired", TIMEOUT, () -> System.nanoTime() - startNanos > TOKEN_IDLE_TIME.toNanos());
+            await("the token has expired", TIMEOUT, () -> System.nanoTime() - startNanos > TOKEN_IDLE_TIME.toNanos());
             get(kv.put(bytes("hers/2"), bytes("x")));
             // A restart invalidates all simple tokens.
             member.kill();
             member.start(Program.underTest(), "--auth-token-ttl=1");
             get(kv.put(bytes("hers/3"), bytes("x")));
-            Await.await("the watch resumes", TIMEOUT, () -> watchedKeys.contains("hers/3"));
+            await("the watch resumes", TIMEOUT, () -> watchedKeys.contains("hers/3"));
         }
         assertThat(watchedKeys).containsExactly("hers/1", "hers/2", "hers/3");
         assertDenied(kv.put(bytes("other"), bytes("x")));

@@ -1,5 +1,7 @@
 package dev.cetera.lab.interop;
 
+import static dev.cetera.lab.cluster.Cluster.WAIT_TIMEOUT;
+import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,7 +9,6 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
-import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.lab.cluster.ApiServer;
 import dev.cetera.lab.cluster.Cluster;
@@ -78,7 +79,7 @@ class KubernetesInteropTest {
         var second = cluster.addLearner("second", first);
         second.launch(Program.underTest());
         cluster.promote(second, first);
-        second.awaitHealthy(Cluster.WAIT_TIMEOUT);
+        second.awaitHealthy(WAIT_TIMEOUT);
         assertThat(second.get("/readyz").body()).isEqualTo("ok\n");
         assertThat(cluster.status(second).getVersion()).startsWith("3.6.");
         assertThat(create(api, "after-promotion")).isEqualTo(201);
@@ -159,17 +160,16 @@ class KubernetesInteropTest {
         // The API server takes minutes to create that many, so copies of the first are written to the store.
         var firstObjectRequest =
                 RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(STORAGE_PREFIX + objectName(0)));
-        var template = store.kv(Cluster.WAIT_TIMEOUT)
+        var template = store.kv(WAIT_TIMEOUT)
                 .range(firstObjectRequest.build())
                 .getKvs(0)
                 .getValue()
                 .toString(ISO_8859_1);
         store.putAll(
                 objectCount - 1,
-                i -> PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(STORAGE_PREFIX + objectName(i + 1)))
-                        .setValue(ByteString.copyFrom(template.replace(objectName(0), objectName(i + 1)), ISO_8859_1))
-                        .build());
+                i -> putRequest(
+                        ByteString.copyFromUtf8(STORAGE_PREFIX + objectName(i + 1)),
+                        ByteString.copyFrom(template.replace(objectName(0), objectName(i + 1)), ISO_8859_1)));
 
         // A watch of all objects would be ended for reading too slowly, whatever the store does.
         var lastName = objectName(objectCount - 1);
@@ -180,9 +180,7 @@ class KubernetesInteropTest {
             var deleteAll = DeleteRangeRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8(STORAGE_PREFIX + "object-"))
                     .setRangeEnd(ByteString.copyFromUtf8(STORAGE_PREFIX + "object."));
-            assertThat(store.kv(Cluster.WAIT_TIMEOUT)
-                            .deleteRange(deleteAll.build())
-                            .getDeleted())
+            assertThat(store.kv(WAIT_TIMEOUT).deleteRange(deleteAll.build()).getDeleted())
                     .isEqualTo(objectCount);
             assertThat(events.next()).startsWith("{\"type\":\"DELETED\"");
             assertThat(create(api, lastName, 1)).isEqualTo(201);

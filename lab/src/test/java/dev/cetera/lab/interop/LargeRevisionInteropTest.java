@@ -1,5 +1,8 @@
 package dev.cetera.lab.interop;
 
+import static dev.cetera.lab.cluster.Cluster.WAIT_TIMEOUT;
+import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
+import static dev.cetera.rpc.GrpcRequests.putOp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -11,7 +14,6 @@ import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
-import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
@@ -54,18 +56,14 @@ class LargeRevisionInteropTest {
             var txn = TxnRequest.newBuilder();
             for (int i = first; i < first + TXN_OPS; i++) {
                 var key = ByteString.copyFromUtf8(prefix + "/" + i + PADDING);
-                txn.addSuccess(RequestOp.newBuilder()
-                        .setRequestPut(PutRequest.newBuilder().setKey(key).setLease(lease)));
+                txn.addSuccess(putOp(PutRequest.newBuilder().setKey(key).setLease(lease)));
             }
-            var _ = connection.kv(Cluster.WAIT_TIMEOUT).txn(txn.build());
+            var _ = connection.kv(WAIT_TIMEOUT).txn(txn.build());
         }
     }
 
     private static DeleteRangeRequest deletePrefix(String prefix) {
-        return DeleteRangeRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(prefix + "/"))
-                .setRangeEnd(ByteString.copyFromUtf8(prefix + "0"))
-                .build();
+        return deleteRangeRequest(ByteString.copyFromUtf8(prefix + "/"), ByteString.copyFromUtf8(prefix + "0"));
     }
 
     private static long count(Cluster cluster, Member member, long revision) {
@@ -75,7 +73,7 @@ class LargeRevisionInteropTest {
                 .setRevision(revision)
                 .setCountOnly(true);
         return cluster.connection(member)
-                .kv(Cluster.WAIT_TIMEOUT)
+                .kv(WAIT_TIMEOUT)
                 .range(request.build())
                 .getCount();
     }
@@ -87,25 +85,24 @@ class LargeRevisionInteropTest {
         var ceteraMember = cluster.member(1);
         cluster.moveLeader(cluster.member(0));
         var _ = goConnection
-                .lease(Cluster.WAIT_TIMEOUT)
+                .lease(WAIT_TIMEOUT)
                 .leaseGrant(
                         LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(3600).build());
         fill(cluster.connection(ceteraMember), "plain", 0);
         fill(cluster.connection(ceteraMember), "leased", LEASE);
 
         var request = LeaseTimeToLiveRequest.newBuilder().setID(LEASE).setKeys(true);
-        var response =
-                cluster.connection(ceteraMember).lease(Cluster.WAIT_TIMEOUT).leaseTimeToLive(request.build());
+        var response = cluster.connection(ceteraMember).lease(WAIT_TIMEOUT).leaseTimeToLive(request.build());
         assertThat(response.getGrantedTTL()).isEqualTo(3600);
         assertThat(new HashSet<>(response.getKeysList()).size()).isEqualTo(KEYS);
 
         assertThat(goConnection
-                        .kv(Cluster.WAIT_TIMEOUT)
+                        .kv(WAIT_TIMEOUT)
                         .deleteRange(deletePrefix("plain"))
                         .getDeleted())
                 .isEqualTo(KEYS);
         var _ = goConnection
-                .lease(Cluster.WAIT_TIMEOUT)
+                .lease(WAIT_TIMEOUT)
                 .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(LEASE).build());
 
         var state = cluster.awaitConvergence();
@@ -122,9 +119,7 @@ class LargeRevisionInteropTest {
         fill(cluster.connection(member), "key", 0);
         long revisionBeforeDelete = cluster.status(member).getHeader().getRevision();
         var backend = member.dataDir().resolve("member/snap/db");
-        var _ = cluster.connection(member)
-                .maintenance(Cluster.WAIT_TIMEOUT)
-                .hash(HashRequest.getDefaultInstance()); // commits
+        var _ = cluster.connection(member).maintenance(WAIT_TIMEOUT).hash(HashRequest.getDefaultInstance()); // commits
         long index = cluster.status(member).getRaftIndex();
         long size = Files.size(backend);
 

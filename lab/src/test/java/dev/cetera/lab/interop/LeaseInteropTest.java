@@ -1,5 +1,6 @@
 package dev.cetera.lab.interop;
 
+import static dev.cetera.rpc.GrpcRequests.timeToLiveWithKeysRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -7,7 +8,6 @@ import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
-import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
@@ -108,12 +108,7 @@ class LeaseInteropTest {
     }
 
     private LeaseTimeToLiveResponse timeToLive(Member member, long lease) {
-        return cluster.connection(member)
-                .lease(CALL_TIMEOUT)
-                .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
-                        .setID(lease)
-                        .setKeys(true)
-                        .build());
+        return cluster.connection(member).lease(CALL_TIMEOUT).leaseTimeToLive(timeToLiveWithKeysRequest(lease));
     }
 
     private boolean exists(String key) {

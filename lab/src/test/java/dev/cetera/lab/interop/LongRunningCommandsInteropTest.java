@@ -1,5 +1,6 @@
 package dev.cetera.lab.interop;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Member;
@@ -17,7 +18,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -232,7 +232,7 @@ class LongRunningCommandsInteropTest {
     }
 
     private static RunningCommand awaitExit(RunningCommand command) throws InterruptedException {
-        assertThat(command.process().waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS))
+        assertThat(command.process().waitFor(EXIT_TIMEOUT_SECONDS, SECONDS))
                 .as(command.invocation().args())
                 .isTrue();
         return command;
@@ -322,7 +322,7 @@ class LongRunningCommandsInteropTest {
             var releaseFile = evidence.directory().resolve("may-end");
             var lock = startLock(member, program, "lock l", releaseFile);
             lock.process().destroy();
-            assertThat(lock.process().waitFor(1, TimeUnit.SECONDS)).isFalse();
+            assertThat(lock.process().waitFor(1, SECONDS)).isFalse();
             assertThat(readKeyValues(cli, "l/", "")).hasSize(1);
 
             Files.createFile(releaseFile);
@@ -356,9 +356,7 @@ class LongRunningCommandsInteropTest {
             var prompting = start(member, ceteractl(), Invocation.of(line));
             Await.await(line, TIMEOUT, () -> prompting.stdout().equals("Password: "));
             prompting.process().destroy();
-            assertThat(prompting.process().waitFor(9, TimeUnit.SECONDS))
-                    .as(line)
-                    .isTrue();
+            assertThat(prompting.process().waitFor(9, SECONDS)).as(line).isTrue();
         }
     }
 

@@ -1,13 +1,15 @@
 package dev.cetera.lab.interop;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static dev.cetera.rpc.GrpcRequests.physicalCompactionRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.cetera.api.etcdserverpb.AlarmType;
-import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.DefragmentRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
@@ -80,12 +82,7 @@ class MonitoringInteropTest {
             var _ = connection
                     .lease(Cluster.WAIT_TIMEOUT)
                     .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build());
-            var _ = connection
-                    .kv(Cluster.WAIT_TIMEOUT)
-                    .compact(CompactionRequest.newBuilder()
-                            .setRevision(5)
-                            .setPhysical(true)
-                            .build());
+            var _ = connection.kv(Cluster.WAIT_TIMEOUT).compact(physicalCompactionRequest(5));
             var _ = connection.maintenance(Cluster.WAIT_TIMEOUT).defragment(DefragmentRequest.getDefaultInstance());
             assertThat(member.get("/readyz").statusCode()).isEqualTo(200);
             watch(member);
@@ -157,16 +154,14 @@ class MonitoringInteropTest {
         for (var member : cluster.members()) {
             for (int i = 0; i < 5; i++) {
                 put(cluster, member, "/app/" + i, 100);
-                var range = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("/app/" + i));
+                var range = RangeRequest.newBuilder().setKey(copyFromUtf8("/app/" + i));
                 var _ = cluster.connection(member).kv(Cluster.WAIT_TIMEOUT).range(range.build());
             }
         }
     }
 
     private static void put(Cluster cluster, Member member, String key, int bytes) {
-        var request = PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(key))
-                .setValue(ByteString.copyFrom(new byte[bytes]));
+        var request = PutRequest.newBuilder().setKey(copyFromUtf8(key)).setValue(ByteString.copyFrom(new byte[bytes]));
         var _ = cluster.connection(member).kv(Cluster.WAIT_TIMEOUT).put(request.build());
     }
 
@@ -242,9 +237,7 @@ class MonitoringInteropTest {
         var member = cluster.member(0);
         put(cluster, member, "/app/large", 1 << 20);
         assertThatThrownBy(() -> put(cluster, member, "/limited/a", 2000)).hasMessageContaining("RESOURCE_EXHAUSTED");
-        var alarm = AlarmRequest.newBuilder()
-                .setAction(AlarmRequest.AlarmAction.ACTIVATE)
-                .setMemberID(cluster.idOf(member, member));
+        var alarm = AlarmRequest.newBuilder().setAction(AlarmAction.ACTIVATE).setMemberID(cluster.idOf(member, member));
         for (var type : List.of(AlarmType.NOSPACE, AlarmType.CORRUPT)) {
             var _ = cluster.connection(member)
                     .maintenance(Cluster.WAIT_TIMEOUT)

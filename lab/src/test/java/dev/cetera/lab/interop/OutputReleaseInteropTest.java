@@ -1,9 +1,9 @@
 package dev.cetera.lab.interop;
 
+import static dev.cetera.rpc.GrpcRequests.authenticateRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.etcdserverpb.AuthGrpc;
-import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.client.Client;
 import dev.cetera.client.Maintenance;
 import dev.cetera.lab.cluster.Member;
@@ -160,10 +160,7 @@ class OutputReleaseInteropTest {
                         member.endpoint().replace("http://", ""), InsecureChannelCredentials.create())
                 .build();
         try {
-            var request = AuthenticateRequest.newBuilder()
-                    .setName("root")
-                    .setPassword("a:b")
-                    .build();
+            var request = authenticateRequest("root", "a:b");
             var token = AuthGrpc.newBlockingStub(channel).authenticate(request).getToken();
             assertThat(runOk(cli, "put k v --auth-jwt-token=" + token)).isEqualTo("OK\n");
         } finally {

@@ -1,5 +1,8 @@
 package dev.cetera.lab.interop;
 
+import static dev.cetera.rpc.GrpcRequests.putRequest;
+import static dev.cetera.rpc.GrpcRequests.watchRequest;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -37,7 +40,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -95,7 +97,7 @@ class OverloadInteropTest {
     void largeRequestsQueueAndStalledRequestsAreEvicted() throws Exception {
         var cluster = start(1);
         var member = cluster.member(0);
-        var request = PutRequest.newBuilder().setKey(KEY).setValue(MEGABYTE).build();
+        var request = putRequest(KEY, MEGABYTE);
         var puts = new ArrayList<Future<PutResponse>>();
         var stubs = new ArrayList<KVGrpc.KVFutureStub>();
         for (int i = 0; i < 10; i++) {
@@ -108,7 +110,7 @@ class OverloadInteropTest {
         }
         for (var put : puts) {
             try {
-                var _ = put.get(60, TimeUnit.SECONDS);
+                var _ = put.get(60, SECONDS);
             } catch (ExecutionException e) {
                 assertThat(Status.fromThrowable(e).getDescription()).isEqualTo(Refusal.TOO_MANY_REQUESTS.text());
             }
@@ -122,8 +124,7 @@ class OverloadInteropTest {
         }
         for (var read : reads) {
             try {
-                assertThat(read.get(60, TimeUnit.SECONDS).getKvs(0).getValue().size())
-                        .isEqualTo(MEGABYTE.size());
+                assertThat(read.get(60, SECONDS).getKvs(0).getValue().size()).isEqualTo(MEGABYTE.size());
             } catch (ExecutionException e) {
                 assertThat(Status.fromThrowable(e).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
             }
@@ -162,9 +163,7 @@ class OverloadInteropTest {
     }
 
     private static WatchRequest createRequest(ByteString key, long revision) {
-        return WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key).setStartRevision(revision))
-                .build();
+        return watchRequest(WatchCreateRequest.newBuilder().setKey(key).setStartRevision(revision));
     }
 
     @Test

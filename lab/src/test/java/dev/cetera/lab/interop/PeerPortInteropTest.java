@@ -1,10 +1,10 @@
 package dev.cetera.lab.interop;
 
+import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.MemberListRequest;
-import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.StatusResponse;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
@@ -106,12 +106,7 @@ class PeerPortInteropTest {
 
     private void put(Member member, int count) throws InterruptedException {
         cluster.connection(member)
-                .putAll(
-                        count,
-                        i -> PutRequest.newBuilder()
-                                .setKey(ByteString.copyFromUtf8("key/" + i))
-                                .setValue(ByteString.copyFromUtf8("value"))
-                                .build());
+                .putAll(count, i -> putRequest(ByteString.copyFromUtf8("key/" + i), ByteString.copyFromUtf8("value")));
     }
 
     @AfterEach

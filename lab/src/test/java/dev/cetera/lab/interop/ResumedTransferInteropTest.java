@@ -1,12 +1,12 @@
 package dev.cetera.lab.interop;
 
+import static dev.cetera.rpc.GrpcRequests.physicalCompactionRequest;
+import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.ceterapb.ClusterStatusGrpc;
 import dev.cetera.api.ceterapb.ClusterStatusRequest;
-import dev.cetera.api.etcdserverpb.CompactionRequest;
-import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
@@ -66,19 +66,9 @@ class ResumedTransferInteropTest {
         cluster.start(List.of(CETERA.withFlags("--initial-cluster-release=3.7", "--snapshot-catchup-entries=1")))
                 .registerIds(network);
         var connection = cluster.connection(cluster.member(0));
-        connection.putAll(
-                KEYS,
-                i -> PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("key" + i))
-                        .setValue(VALUE)
-                        .build());
+        connection.putAll(KEYS, i -> putRequest(ByteString.copyFromUtf8("key" + i), VALUE));
         // A compaction writes the index to a file.
-        var _ = connection
-                .kv(Cluster.WAIT_TIMEOUT)
-                .compact(CompactionRequest.newBuilder()
-                        .setRevision(KEYS)
-                        .setPhysical(true)
-                        .build());
+        var _ = connection.kv(Cluster.WAIT_TIMEOUT).compact(physicalCompactionRequest(KEYS));
         return cluster;
     }
 

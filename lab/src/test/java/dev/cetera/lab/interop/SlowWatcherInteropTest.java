@@ -1,5 +1,8 @@
 package dev.cetera.lab.interop;
 
+import static dev.cetera.rpc.GrpcRequests.putRequest;
+import static dev.cetera.rpc.GrpcRequests.watchRequest;
+import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -13,7 +16,6 @@ import dev.cetera.api.mvccpb.Event;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
-import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -71,7 +73,7 @@ class SlowWatcherInteropTest {
             withWatchers.add(measureSequentialPuts(100));
             watcher.check();
         } while (watcher.eventCount() < backlog);
-        Await.await("the watcher has caught up", Duration.ofSeconds(60), () -> watcher.eventCount() >= backlog + 500);
+        await("the watcher has caught up", Duration.ofSeconds(60), () -> watcher.eventCount() >= backlog + 500);
         watcher.check();
         assertThat(withWatchers.getMaxValue()).as("slowest put, ns").isLessThan(MAX_PUT_NANOS);
         assertThat(withWatchers.getValueAtPercentile(50))
@@ -89,12 +91,7 @@ class SlowWatcherInteropTest {
         }
         // 160 MB of events for each of them, 3.2 GB together.
         ByteString largeValue = ByteString.copyFrom(new byte[8192]);
-        rawConnection.putAll(
-                20_000,
-                i -> PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("w/" + i % 100))
-                        .setValue(largeValue)
-                        .build());
+        rawConnection.putAll(20_000, i -> putRequest(ByteString.copyFromUtf8("w/" + i % 100), largeValue));
         Histogram withWatchers = measureSequentialPuts(500);
         assertThat(withWatchers.getMaxValue()).as("slowest put, ns").isLessThan(MAX_PUT_NANOS);
         assertThat(withWatchers.getValueAtPercentile(50))
@@ -104,8 +101,7 @@ class SlowWatcherInteropTest {
         assertThat(member.get("/health").body()).contains("true");
         // A new watcher that reads gets every event, in order.
         var newWatcher = new CatchUpWatcher(rawConnection);
-        Await.await(
-                "a new watcher is served beside them", Duration.ofSeconds(60), () -> newWatcher.eventCount() >= 21_000);
+        await("a new watcher is served beside them", Duration.ofSeconds(60), () -> newWatcher.eventCount() >= 21_000);
         newWatcher.check();
         stalledWatchers.forEach(call -> call.cancel("the test is over", null));
     }
@@ -124,10 +120,7 @@ class SlowWatcherInteropTest {
     }
 
     private static PutRequest put(String key, String value) {
-        return PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(key))
-                .setValue(ByteString.copyFromUtf8(value))
-                .build();
+        return putRequest(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value));
     }
 
     /// Opens a watch stream that reads the create response and nothing more.
@@ -144,17 +137,15 @@ class SlowWatcherInteropTest {
                 new Metadata());
         call.request(1);
         call.sendMessage(watchRequestFrom(0));
-        Await.await("the watcher is created", Duration.ofSeconds(30), () -> created.get() == 1);
+        await("the watcher is created", Duration.ofSeconds(30), () -> created.get() == 1);
         return call;
     }
 
     private static WatchRequest watchRequestFrom(long revision) {
-        return WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("w/"))
-                        .setRangeEnd(ByteString.copyFromUtf8("w0"))
-                        .setStartRevision(revision))
-                .build();
+        return watchRequest(WatchCreateRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("w/"))
+                .setRangeEnd(ByteString.copyFromUtf8("w0"))
+                .setStartRevision(revision));
     }
 
     private long residentBytes() throws IOException {

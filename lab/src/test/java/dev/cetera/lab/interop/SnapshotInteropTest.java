@@ -1,10 +1,10 @@
 package dev.cetera.lab.interop;
 
+import static dev.cetera.rpc.GrpcRequests.timeToLiveWithKeysRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
-import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
@@ -81,10 +81,7 @@ class SnapshotInteropTest {
         laggingConnection.putAll(100, i -> put("after/" + i, i, 0));
         assertThat(laggingConnection
                         .lease(CALL_TIMEOUT)
-                        .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
-                                .setID(lease)
-                                .setKeys(true)
-                                .build())
+                        .leaseTimeToLive(timeToLiveWithKeysRequest(lease))
                         .getGrantedTTL())
                 .isEqualTo(3600);
         StateDigest digest = cluster.awaitConvergence();

@@ -1,10 +1,11 @@
 package dev.cetera.lab.interop;
 
+import static dev.cetera.rpc.GrpcRequests.putOp;
+import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.PutRequest;
-import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
@@ -33,10 +34,7 @@ class WalCatchUpInteropTest {
 
     private static void write(Cluster cluster, Member member, int megabytes) {
         for (int i = 0; i < megabytes; i++) {
-            var put = PutRequest.newBuilder()
-                    .setKey(ByteString.copyFromUtf8("key" + i % 3))
-                    .setValue(MEGABYTE)
-                    .build();
+            var put = putRequest(ByteString.copyFromUtf8("key" + i % 3), MEGABYTE);
             var _ = cluster.connection(member).kv(Duration.ofSeconds(30)).put(put);
         }
     }
@@ -74,8 +72,7 @@ class WalCatchUpInteropTest {
             var txn = TxnRequest.newBuilder();
             for (int j = 0; j < 128; j++) {
                 var key = ByteString.copyFromUtf8(j + "/" + i);
-                txn.addSuccess(RequestOp.newBuilder()
-                        .setRequestPut(PutRequest.newBuilder().setKey(key)));
+                txn.addSuccess(putOp(PutRequest.newBuilder().setKey(key)));
             }
             var _ = cluster.connection(leader).kv(Duration.ofSeconds(30)).txn(txn.build());
         }

@@ -1,5 +1,7 @@
 package dev.cetera.lab.model;
 
+import static dev.cetera.rpc.GrpcRequests.putRequest;
+import static dev.cetera.rpc.GrpcRequests.rangeOp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -39,7 +41,7 @@ class StateTest {
     }
 
     private static PutRequest put(String key, String value) {
-        return PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes(value)).build();
+        return putRequest(bytes(key), bytes(value));
     }
 
     private static DeleteRangeRequest delete(String key) {
@@ -149,8 +151,7 @@ class StateTest {
                         .setKey(bytes("a"))
                         .setTarget(CompareTarget.VALUE)
                         .setValue(bytes("1")))
-                .addSuccess(RequestOp.newBuilder()
-                        .setRequestRange(RangeRequest.newBuilder().setKey(bytes("a"))));
+                .addSuccess(rangeOp(RangeRequest.newBuilder().setKey(bytes("a"))));
         var response = (TxnResponse) applyOk(TxnRequest.newBuilder()
                 .addSuccess(RequestOp.newBuilder().setRequestPut(put("a", "2")))
                 .addSuccess(RequestOp.newBuilder().setRequestTxn(nested))
@@ -181,10 +182,8 @@ class StateTest {
     void aTransactionThatIsRefusedChangesNothing() {
         assertThat(applyExpectingError(TxnRequest.newBuilder()
                         .addSuccess(RequestOp.newBuilder().setRequestPut(put("a", "1")))
-                        .addSuccess(RequestOp.newBuilder()
-                                .setRequestRange(RangeRequest.newBuilder()
-                                        .setKey(bytes("a"))
-                                        .setRevision(2)))
+                        .addSuccess(rangeOp(
+                                RangeRequest.newBuilder().setKey(bytes("a")).setRevision(2)))
                         .build()))
                 .isEqualTo(Refusal.FUTURE_REVISION);
     }

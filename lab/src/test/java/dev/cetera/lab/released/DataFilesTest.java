@@ -1,5 +1,6 @@
 package dev.cetera.lab.released;
 
+import static dev.cetera.rpc.GrpcRequests.timeToLiveWithKeysRequest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,7 +17,6 @@ import dev.cetera.api.etcdserverpb.HashKVRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.api.etcdserverpb.LeaseLeasesRequest;
-import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.config.Config;
@@ -214,10 +214,7 @@ class DataFilesTest {
         var leases = LeaseGrpc.newBlockingStub(root);
         for (var lease :
                 leases.leaseLeases(LeaseLeasesRequest.getDefaultInstance()).getLeasesList()) {
-            var status = leases.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
-                    .setID(lease.getID())
-                    .setKeys(true)
-                    .build());
+            var status = leases.leaseTimeToLive(timeToLiveWithKeysRequest(lease.getID()));
             var keys =
                     status.getKeysList().stream().map(ByteString::toStringUtf8).sorted();
             lines.add("lease " + lease.getID() + ": granted TTL " + status.getGrantedTTL() + ", keys " + keys.toList());

@@ -29,6 +29,7 @@ import dev.cetera.rpc.MethodTraits;
 import dev.cetera.rpc.RequestParser;
 import io.grpc.HandlerRegistry;
 import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServiceDescriptor;
@@ -151,14 +152,14 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
     @SuppressWarnings("unchecked") // all services are generated from protobuf
     private void addRelay(MethodDescriptor<?, ?> generated) {
         var method = Encoded.withRawResponses((MethodDescriptor<Message, ?>) generated);
-        if (method.getType() == MethodDescriptor.MethodType.SERVER_STREAMING) {
+        if (method.getType() == MethodType.SERVER_STREAMING) {
             addStream(method, UnaryOperator.identity(), UnaryOperator.identity());
         } else if (CACHE_CLEARING_METHODS.contains(generated)) {
             addUnary(
                     method,
                     (caller, request) ->
                             KvProxy.invalidateAfter(upstream.call(method, request, caller.settings()), cache::clear));
-        } else if (method.getType() == MethodDescriptor.MethodType.UNARY) {
+        } else if (method.getType() == MethodType.UNARY) {
             addUnary(method, (caller, request) -> upstream.call(method, request, caller.settings()));
         }
     }
@@ -177,9 +178,7 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
 
     private void add(MethodDescriptor<?, ?> method, ServerCallHandler<InputStream, ByteString> handler) {
         // For a unary method, grpc-java would hold back the headers, and require a message that it has sent itself.
-        var type = method.getType() == MethodDescriptor.MethodType.UNARY
-                ? MethodDescriptor.MethodType.SERVER_STREAMING
-                : method.getType();
+        var type = method.getType() == MethodType.UNARY ? MethodType.SERVER_STREAMING : method.getType();
         methods.put(
                 method.getFullMethodName(),
                 ServerMethodDefinition.create(

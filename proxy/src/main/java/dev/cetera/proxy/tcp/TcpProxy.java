@@ -1,5 +1,7 @@
 package dev.cetera.proxy.tcp;
 
+import static java.util.stream.Collectors.joining;
+
 import com.google.protobuf.ByteString;
 import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
@@ -25,7 +27,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.stream.Collectors;
 
 /// The gateway: forwards each TCP connection to one member that serves. It does not change the bytes, so TLS runs
 /// between the client and the member. Thread-safe.
@@ -79,9 +80,7 @@ public final class TcpProxy implements AutoCloseable {
         }
         serverChannel = bindFuture.channel();
         LOG.info("ready to proxy client requests to "
-                + endpoints.stream()
-                        .map(endpoint -> endpoint.url().address())
-                        .collect(Collectors.joining(" ", "[", "]")));
+                + endpoints.stream().map(endpoint -> endpoint.url().address()).collect(joining(" ", "[", "]")));
     }
 
     public InetSocketAddress address() {

@@ -1,5 +1,9 @@
 package dev.cetera.proxy.v2;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.SYNC;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+
 import com.google.gson.Gson;
 import com.google.gson.JsonParseException;
 import com.google.gson.annotations.SerializedName;
@@ -10,7 +14,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -63,12 +66,7 @@ public final class ClusterFile {
         var json =
                 GoJson.quoteAll(new StringBuilder("{\"PeerURLs\":"), peerUrls).append('}');
         var temporary = path.resolveSibling("cluster.bak");
-        Files.writeString(
-                temporary,
-                json,
-                StandardOpenOption.CREATE,
-                StandardOpenOption.TRUNCATE_EXISTING,
-                StandardOpenOption.SYNC);
+        Files.writeString(temporary, json, CREATE, TRUNCATE_EXISTING, SYNC);
         Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
     }
 }

@@ -2,6 +2,9 @@ package dev.cetera.proxy.grpc;
 
 import static dev.cetera.proxy.grpc.RunningProxy.bytes;
 import static dev.cetera.proxy.grpc.RunningProxy.put;
+import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
+import static dev.cetera.rpc.GrpcRequests.lockRequest;
+import static dev.cetera.rpc.GrpcRequests.timeToLiveWithKeysRequest;
 import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -16,7 +19,6 @@ import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
-import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.MemberListRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
@@ -27,7 +29,6 @@ import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.api.etcdserverpb.SnapshotRequest;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.v3lockpb.LockGrpc;
-import dev.cetera.api.v3lockpb.LockRequest;
 import dev.cetera.embed.RunningMember;
 import io.grpc.Channel;
 import io.grpc.Status;
@@ -145,10 +146,7 @@ class GrpcProxyTest {
         revoke(proxy.channel(), lease);
         assertThat(get(proxy.channel(), read)).containsExactly("w/a=1");
 
-        var _ = kv.deleteRange(DeleteRangeRequest.newBuilder()
-                .setKey(bytes("w"))
-                .setRangeEnd(bytes("x"))
-                .build());
+        var _ = kv.deleteRange(deleteRangeRequest(bytes("w"), bytes("x")));
         assertThat(get(proxy.channel(), read)).isEmpty();
     }
 
@@ -216,10 +214,7 @@ class GrpcProxyTest {
                             txn.getResponses(0).getResponseTxn().getResponses(0).getResponseRange()))
                     .containsExactly("a=2");
 
-            var timeToLive = LeaseTimeToLiveRequest.newBuilder()
-                    .setID(lease)
-                    .setKeys(true)
-                    .build();
+            var timeToLive = timeToLiveWithKeysRequest(lease);
             assertThat(LeaseGrpc.newBlockingStub(namespacedProxy.channel())
                             .leaseTimeToLive(timeToLive)
                             .getKeysList())
@@ -309,15 +304,9 @@ class GrpcProxyTest {
     void aCancelledLockCallLeavesTheQueue() {
         var queue = range("lock/").setRangeEnd(bytes("lock0"));
         var locks = LockGrpc.newFutureStub(proxy.channel());
-        var _ = locks.lock(LockRequest.newBuilder()
-                .setName(bytes("lock"))
-                .setLease(grant())
-                .build());
+        var _ = locks.lock(lockRequest(bytes("lock"), grant()));
         await("the holder", TIMEOUT, () -> get(member.channel(), queue).size() == 1);
-        var waiter = locks.lock(LockRequest.newBuilder()
-                .setName(bytes("lock"))
-                .setLease(grant())
-                .build());
+        var waiter = locks.lock(lockRequest(bytes("lock"), grant()));
         await("the waiter", TIMEOUT, () -> get(member.channel(), queue).size() == 2);
         waiter.cancel(true);
         await(

@@ -5,11 +5,12 @@ import static dev.cetera.proxy.grpc.RunningProxy.put;
 import static dev.cetera.proxy.grpc.WatchCoalescingTest.key;
 import static dev.cetera.proxy.grpc.WatchCoalescingTest.stream;
 import static dev.cetera.proxy.grpc.WatchCoalescingTest.subscribe;
+import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
+import static dev.cetera.rpc.GrpcRequests.rangeRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.api.etcdserverpb.Compare;
-import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
@@ -38,8 +39,7 @@ class LargeResponsesTest {
     private static final String VALUE = "v".repeat(100_000);
     private static final List<String> NAMES =
             IntStream.range(0, KEY_COUNT).mapToObj("k%03d"::formatted).toList();
-    private static final RangeRequest ALL_KEYS =
-            RangeRequest.newBuilder().setKey(bytes("k")).setRangeEnd(bytes("l")).build();
+    private static final RangeRequest ALL_KEYS = rangeRequest(bytes("k"), bytes("l"));
 
     private static RunningMember member;
 
@@ -112,10 +112,7 @@ class LargeResponsesTest {
             subscribe(stream, watch);
             long fragmentedWatchId = subscribe(stream, watch.setFragment(true)).getWatchId();
             var _ = KVGrpc.newBlockingStub(proxy.channel())
-                    .deleteRange(DeleteRangeRequest.newBuilder()
-                            .setKey(ALL_KEYS.getKey())
-                            .setRangeEnd(ALL_KEYS.getRangeEnd())
-                            .build());
+                    .deleteRange(deleteRangeRequest(ALL_KEYS.getKey(), ALL_KEYS.getRangeEnd()));
             for (int i = 0; i < 2; i++) {
                 var fragments = nextFragments(stream);
                 assertThat(i > 0 || Files.readString(Path.of("/proc/self/maps")).contains("cetera-proxy-"))

@@ -7,6 +7,11 @@ import static dev.cetera.proxy.grpc.RunningProxy.put;
 import static dev.cetera.proxy.grpc.WatchCoalescingTest.key;
 import static dev.cetera.proxy.grpc.WatchCoalescingTest.stream;
 import static dev.cetera.proxy.grpc.WatchCoalescingTest.subscribe;
+import static dev.cetera.rpc.GrpcRequests.authenticateRequest;
+import static dev.cetera.rpc.GrpcRequests.changePasswordRequest;
+import static dev.cetera.rpc.GrpcRequests.grantPermissionRequest;
+import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;
+import static dev.cetera.rpc.GrpcRequests.userAddRequest;
 import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -16,11 +21,7 @@ import dev.cetera.api.etcdserverpb.AuthEnableRequest;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
-import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
-import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
-import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cetera.api.etcdserverpb.AuthUserRevokeRoleRequest;
-import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.ClusterGrpc;
 import dev.cetera.api.etcdserverpb.MemberListRequest;
 import dev.cetera.embed.RunningMember;
@@ -61,22 +62,15 @@ class ProxyAuthTest {
     /// The user has a role of its name, which may read the key of that name.
     private static void addUser(Channel admin, String name) {
         var auth = AuthGrpc.newBlockingStub(admin);
-        var _ = auth.userAdd(
-                AuthUserAddRequest.newBuilder().setName(name).setPassword("pw").build());
+        var _ = auth.userAdd(userAddRequest(name, "pw"));
         var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());
-        var _ = auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                .setUser(name)
-                .setRole(name)
-                .build());
-        var _ = auth.roleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder()
-                .setName(name)
-                .setPerm(Permission.newBuilder().setKey(bytes(name)))
-                .build());
+        var _ = auth.userGrantRole(grantRoleRequest(name, name));
+        var _ = auth.roleGrantPermission(
+                grantPermissionRequest(name, Permission.newBuilder().setKey(bytes(name))));
     }
 
     private static Channel login(RunningProxy targetProxy, String name) {
-        var request =
-                AuthenticateRequest.newBuilder().setName(name).setPassword("pw").build();
+        var request = authenticateRequest(name, "pw");
         return RunningProxy.withToken(
                 targetProxy.channel(),
                 AuthGrpc.newBlockingStub(targetProxy.channel())
@@ -85,11 +79,7 @@ class ProxyAuthTest {
     }
 
     private static void changePassword(String name) {
-        var _ = AuthGrpc.newBlockingStub(root)
-                .userChangePassword(AuthUserChangePasswordRequest.newBuilder()
-                        .setName(name)
-                        .setPassword("new")
-                        .build());
+        var _ = AuthGrpc.newBlockingStub(root).userChangePassword(changePasswordRequest(name, "new"));
     }
 
     @Test

@@ -1,6 +1,7 @@
 package dev.cetera.proxy.grpc;
 
 import static dev.cetera.proxy.grpc.RunningProxy.bytes;
+import static dev.cetera.rpc.GrpcRequests.rangeRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.etcdserverpb.RangeRequest;
@@ -17,10 +18,7 @@ class RangeCacheTest {
     private final RangeCache cache = new RangeCache(100_000, () -> clockNanos);
 
     private static RangeRequest range(String key, String end) {
-        return RangeRequest.newBuilder()
-                .setKey(bytes(key))
-                .setRangeEnd(bytes(end))
-                .build();
+        return rangeRequest(bytes(key), bytes(end));
     }
 
     private RangeCache.Entry reserve(RangeRequest request) {

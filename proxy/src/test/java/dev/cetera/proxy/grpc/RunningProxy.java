@@ -1,10 +1,10 @@
 package dev.cetera.proxy.grpc;
 
+import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.KVGrpc;
-import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.config.CommandLine;
 import dev.cetera.net.EventLoops;
 import dev.cetera.proxy.grpc.watch.WatchLimits;
@@ -90,10 +90,7 @@ final class RunningProxy implements AutoCloseable {
 
     /// Returns the revision of the put.
     static long put(Channel channel, String key, String value) {
-        var request = PutRequest.newBuilder()
-                .setKey(bytes(key))
-                .setValue(bytes(value))
-                .build();
+        var request = putRequest(bytes(key), bytes(value));
         return KVGrpc.newBlockingStub(channel).put(request).getHeader().getRevision();
     }
 

@@ -2,17 +2,18 @@ package dev.cetera.proxy.grpc;
 
 import static dev.cetera.proxy.grpc.RunningProxy.bytes;
 import static dev.cetera.proxy.grpc.RunningProxy.put;
+import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
-import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.WatchCancelRequest;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest.FilterType;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.api.etcdserverpb.WatchProgressRequest;
 import dev.cetera.api.etcdserverpb.WatchRequest;
@@ -198,11 +199,7 @@ class WatchCoalescingTest {
                             .setPrevKv(true)
                             .setWatchId(2)),
                     2);
-            script.put(
-                    create(key("like")
-                            .setStartRevision(currentRevision)
-                            .addFilters(WatchCreateRequest.FilterType.NOPUT)),
-                    2);
+            script.put(create(key("like").setStartRevision(currentRevision).addFilters(FilterType.NOPUT)), 2);
             script.put(create(key("like").setWatchId(2)), 1);
             script.put(create(key("z").setRangeEnd(bytes("a"))), 1);
             script.put(create(key("like").setStartRevision(oldRevision)), 2);
@@ -339,8 +336,7 @@ class WatchCoalescingTest {
 
     private static long putAll(List<String> keys, String value) {
         var txn = TxnRequest.newBuilder();
-        keys.forEach(key -> txn.addSuccess(RequestOp.newBuilder()
-                .setRequestPut(PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes(value)))));
+        keys.forEach(key -> txn.addSuccess(RequestOp.newBuilder().setRequestPut(putRequest(bytes(key), bytes(value)))));
         return KVGrpc.newBlockingStub(member.channel())
                 .txn(txn.build())
                 .getHeader()

@@ -1,5 +1,8 @@
 package dev.cetera.node.runtime;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import dev.cetera.node.BlockingExecutor;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -8,7 +11,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /// Thread pools for long client operations, with a separate queue for each kind: large reads, password hashing,
@@ -49,7 +51,7 @@ final class WorkerPools {
     WorkerPools(Consumer<Throwable> onFatalError) {
         int threads = Math.max(2, Runtime.getRuntime().availableProcessors());
         longReadPool = new ThreadPoolExecutor(
-                threads, threads, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_WAITING), threadFactory("worker"));
+                threads, threads, 0, SECONDS, new ArrayBlockingQueue<>(MAX_WAITING), threadFactory("worker"));
         longReadExecutor = new BlockingExecutor(longReadPool, onFatalError);
         // A hash occupies a core for tens of milliseconds. Half of the cores drain a full queue in a few seconds.
         int passwordThreads = Math.max(1, threads / 2);
@@ -57,25 +59,20 @@ final class WorkerPools {
                 passwordThreads,
                 passwordThreads,
                 0,
-                TimeUnit.SECONDS,
+                SECONDS,
                 new ArrayBlockingQueue<>(passwordThreads * MAX_PASSWORDS_WAITING),
                 threadFactory("password"));
         passwordExecutor = new BlockingExecutor(passwordPool, onFatalError);
         // The backend has a single writer, so more threads would only block each other.
         maintenancePool = new ThreadPoolExecutor(
-                1,
-                1,
-                0,
-                TimeUnit.SECONDS,
-                new ArrayBlockingQueue<>(MAX_MAINTENANCE_WAITING),
-                threadFactory("maintenance"));
+                1, 1, 0, SECONDS, new ArrayBlockingQueue<>(MAX_MAINTENANCE_WAITING), threadFactory("maintenance"));
         maintenanceExecutor = new BlockingExecutor(maintenancePool, onFatalError);
         hashPool = new ThreadPoolExecutor(
-                1, 1, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_KEY_HASHES_WAITING), threadFactory("hash"));
+                1, 1, 0, SECONDS, new ArrayBlockingQueue<>(MAX_KEY_HASHES_WAITING), threadFactory("hash"));
         hashExecutor = new BlockingExecutor(hashPool, onFatalError);
         // The limit on waiting reads bounds this queue: each round of reads is one task.
         readPool = new ThreadPoolExecutor(
-                threads, threads, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threadFactory("read"));
+                threads, threads, 0, SECONDS, new LinkedBlockingQueue<>(), threadFactory("read"));
     }
 
     private static ThreadFactory threadFactory(String name) {
@@ -124,10 +121,10 @@ final class WorkerPools {
     ///
     /// @return false if a job is still running
     boolean awaitTermination() throws InterruptedException {
-        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(SHUTDOWN_TIMEOUT_SECONDS);
+        long deadlineNanos = System.nanoTime() + SECONDS.toNanos(SHUTDOWN_TIMEOUT_SECONDS);
         boolean terminated = true;
         for (var pool : List.of(readPool, longReadPool, maintenancePool, hashPool)) {
-            terminated &= pool.awaitTermination(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+            terminated &= pool.awaitTermination(deadlineNanos - System.nanoTime(), NANOSECONDS);
         }
         return terminated;
     }

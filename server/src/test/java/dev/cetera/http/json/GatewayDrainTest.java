@@ -1,6 +1,8 @@
 package dev.cetera.http.json;
 
 import static dev.cetera.testkit.Await.await;
+import static java.net.InetAddress.getLoopbackAddress;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.Refusal;
@@ -17,14 +19,12 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 
@@ -44,8 +44,7 @@ final class GatewayDrainTest {
     }
 
     private static Socket send(TestServer server, String request, String body) throws IOException {
-        var socket =
-                new Socket(InetAddress.getLoopbackAddress(), server.address().getPort());
+        var socket = new Socket(getLoopbackAddress(), server.address().getPort());
         socket.setSoTimeout((int) TIMEOUT.toMillis());
         var text = request + " HTTP/1.1\r\nHost: x\r\nContent-Length: " + body.length() + "\r\n\r\n" + body;
         socket.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
@@ -61,8 +60,7 @@ final class GatewayDrainTest {
     void drainFinishesInFlightRequestsAndClosesIdleConnections() throws Exception {
         var channel = new InProcessChannel();
         var gateway = new Gateway(channel, TestServer.LIMITS.maxMessageBytes(), TIMEOUT.toMillis());
-        var blocker =
-                new BlockingCallback(new CompletableFuture<Boolean>().completeOnTimeout(true, 60, TimeUnit.SECONDS));
+        var blocker = new BlockingCallback(new CompletableFuture<Boolean>().completeOnTimeout(true, 60, SECONDS));
         try (var server = new TestServer(
                 ConnectionTimeouts.DEFAULT, ListenerSecurity.NONE, () -> List.of(gateway.newHandler()))) {
             channel.serve(server.services);
@@ -79,8 +77,7 @@ final class GatewayDrainTest {
                             return server.services.unaryInFlight();
                         }));
                 assertThat(readUntilClosed(idleSocket)).startsWith(" 200 OK").contains("etcdserver");
-                assertThat(allNotified.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
-                        .isTrue();
+                assertThat(allNotified.await(TIMEOUT.toSeconds(), SECONDS)).isTrue();
                 assertThat(blocker.released().complete(true)).isTrue();
                 assertThat(readUntilClosed(inFlightSocket))
                         .startsWith("HTTP/1.1 200 OK")

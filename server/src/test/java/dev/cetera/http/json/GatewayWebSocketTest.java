@@ -1,18 +1,18 @@
 package dev.cetera.http.json;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static dev.cetera.rpc.GrpcRequests.authenticateRequest;
+import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;
+import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.data.Index.atIndex;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.AuthEnableRequest;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
 import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
-import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
-import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
-import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.embed.RunningMember;
 import java.io.IOException;
 import java.net.URI;
@@ -110,11 +110,7 @@ final class GatewayWebSocketTest {
     }
 
     private static void put(RunningMember target, String key, String value) {
-        KVGrpc.newBlockingStub(target.channel())
-                .put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .setValue(ByteString.copyFromUtf8(value))
-                        .build());
+        KVGrpc.newBlockingStub(target.channel()).put(putRequest(copyFromUtf8(key), copyFromUtf8(value)));
     }
 
     @Test
@@ -239,16 +235,9 @@ final class GatewayWebSocketTest {
             var root = AuthUserAddRequest.newBuilder().setName("root").setPassword("secret");
             auth.userAdd(root.build());
             auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("root").build());
-            auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                    .setUser("root")
-                    .setRole("root")
-                    .build());
+            auth.userGrantRole(grantRoleRequest("root", "root"));
             auth.authEnable(AuthEnableRequest.getDefaultInstance());
-            var token = auth.authenticate(AuthenticateRequest.newBuilder()
-                            .setName("root")
-                            .setPassword("secret")
-                            .build())
-                    .getToken();
+            var token = auth.authenticate(authenticateRequest("root", "secret")).getToken();
             var range = "{\"key\":\"eA==\"}";
 
             var anonymous = new RecordingListener();

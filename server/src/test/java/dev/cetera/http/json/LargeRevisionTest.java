@@ -1,17 +1,18 @@
 package dev.cetera.http.json;
 
+import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
+import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
-import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.embed.RunningMember;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.WebSocket;
 import java.nio.file.Path;
 import java.util.Iterator;
@@ -42,15 +43,9 @@ final class LargeRevisionTest {
         http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
         var kv = KVGrpc.newBlockingStub(member.channel());
         for (int i = 0; i < KEYS; i++) {
-            var _ = kv.put(PutRequest.newBuilder()
-                    .setKey(ByteString.copyFromUtf8("k" + i))
-                    .setValue(ByteString.copyFrom(new byte[VALUE_BYTES]))
-                    .build());
+            var _ = kv.put(putRequest(ByteString.copyFromUtf8("k" + i), ByteString.copyFrom(new byte[VALUE_BYTES])));
         }
-        revision = kv.deleteRange(DeleteRangeRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("k"))
-                        .setRangeEnd(ByteString.copyFromUtf8("l"))
-                        .build())
+        revision = kv.deleteRange(deleteRangeRequest(ByteString.copyFromUtf8("k"), ByteString.copyFromUtf8("l")))
                 .getHeader()
                 .getRevision();
         var _ = kv.put(
@@ -93,8 +88,7 @@ final class LargeRevisionTest {
     @ValueSource(booleans = {false, true})
     void httpWatchDeliversAllEventsOfALargeRevision(boolean fragment) throws Exception {
         var request = HttpRequest.newBuilder(uri("http")).POST(HttpRequest.BodyPublishers.ofString(request(fragment)));
-        try (var lines =
-                http.send(request.build(), HttpResponse.BodyHandlers.ofLines()).body()) {
+        try (var lines = http.send(request.build(), BodyHandlers.ofLines()).body()) {
             assertWholeRevision(lines.iterator(), fragment);
         }
     }

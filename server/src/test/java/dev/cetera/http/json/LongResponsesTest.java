@@ -1,6 +1,7 @@
 package dev.cetera.http.json;
 
 import static dev.cetera.testkit.Await.await;
+import static java.net.InetAddress.getLoopbackAddress;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
@@ -12,7 +13,6 @@ import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.ListenerSecurity;
 import dev.cetera.rpc.InProcessChannel;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -59,8 +59,7 @@ final class LongResponsesTest {
 
         /// Sends a range over all keys, and does not read the response.
         Socket sendRangeWithoutReading() throws IOException {
-            var socket = new Socket(
-                    InetAddress.getLoopbackAddress(), server.address().getPort());
+            var socket = new Socket(getLoopbackAddress(), server.address().getPort());
             var head = "POST /v3beta/kv/range HTTP/1.1\r\nHost: x\r\nConnection: close\r\n" + "Content-Length: "
                     + ALL_KEYS_REQUEST.length() + "\r\n\r\n";
             socket.getOutputStream().write((head + ALL_KEYS_REQUEST).getBytes(StandardCharsets.US_ASCII));

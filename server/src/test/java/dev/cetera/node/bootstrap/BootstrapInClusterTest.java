@@ -1,5 +1,6 @@
 package dev.cetera.node.bootstrap;
 
+import static dev.cetera.node.engine.SteppedEngine.WAL_DIR;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,7 +12,6 @@ import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.node.StartException;
 import dev.cetera.node.engine.InMemoryCluster;
-import dev.cetera.node.engine.SteppedEngine;
 import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.node.raft.ConfChangeResult;
 import dev.cetera.raft.EntryType;
@@ -29,7 +29,7 @@ class BootstrapInClusterTest {
     private static final String THREE_MEMBERS = "a=http://a:2380,b=http://b:2380,c=http://c:2380";
 
     private static Wal.Replay readWal(InMemoryCluster.TestMember member) throws Exception {
-        return Wal.read(member.disk, SteppedEngine.WAL_DIR, Wal.SnapshotMark.NONE);
+        return Wal.read(member.disk, WAL_DIR, Wal.SnapshotMark.NONE);
     }
 
     // Bootstrap
@@ -442,8 +442,7 @@ class BootstrapInClusterTest {
     /// different times.
     private static void stopWithStaleWal(InMemoryCluster cluster, InMemoryCluster.TestMember member) throws Exception {
         member.stop();
-        var segment = SteppedEngine.WAL_DIR.resolve(
-                member.disk.list(SteppedEngine.WAL_DIR).getFirst());
+        var segment = WAL_DIR.resolve(member.disk.list(WAL_DIR).getFirst());
         var staleSegment = member.disk.bytes(segment);
         member.start();
         cluster.awaitReady();

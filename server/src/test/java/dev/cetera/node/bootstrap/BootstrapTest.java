@@ -1,5 +1,9 @@
 package dev.cetera.node.bootstrap;
 
+import static dev.cetera.node.engine.SteppedEngine.DATA_DIR;
+import static dev.cetera.node.engine.SteppedEngine.SNAP_DIR;
+import static dev.cetera.node.engine.SteppedEngine.WAL_DIR;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -40,7 +44,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class BootstrapTest {
@@ -60,7 +63,7 @@ class BootstrapTest {
 
     private static List<String> files(FakeDisk disk) throws IOException {
         var listing = new ArrayList<String>();
-        for (var dir : List.of(SteppedEngine.SNAP_DIR, SteppedEngine.WAL_DIR)) {
+        for (var dir : List.of(SNAP_DIR, WAL_DIR)) {
             for (var name : disk.list(dir)) {
                 listing.add(dir.resolve(name) + " " + disk.size(dir.resolve(name)));
             }
@@ -100,15 +103,14 @@ class BootstrapTest {
     @Test
     void incompleteBootstrapOfAnotherClusterIsRejected() throws Exception {
         var disk = new FakeDisk(1);
-        Wal.create(withSnapDir(disk), SteppedEngine.WAL_DIR, new Wal.Metadata(1, 2))
-                .close();
+        Wal.create(withSnapDir(disk), WAL_DIR, new Wal.Metadata(1, 2)).close();
         assertThatThrownBy(() -> SteppedEngine.started(disk))
                 .isInstanceOf(StartException.class)
                 .hasMessageContaining("was created for member 1 of cluster 2 but bootstrap never finished");
     }
 
     private static FakeDisk withSnapDir(FakeDisk disk) throws IOException {
-        disk.createDirectories(SteppedEngine.SNAP_DIR);
+        disk.createDirectories(SNAP_DIR);
         return disk;
     }
 
@@ -159,7 +161,7 @@ class BootstrapTest {
     @Test
     void cve2020_15113DataDirAccessibleToOthersLogsWarning() throws Exception {
         var disk = withSnapDir(new FakeDisk(1));
-        disk.mode(SteppedEngine.DATA_DIR, "drwxr-xr-x");
+        disk.mode(DATA_DIR, "drwxr-xr-x");
         try (var log = new LogLines("pkg/fileutil")) {
             SteppedEngine.started(disk).close();
             assertThat(log.lines)
@@ -208,8 +210,7 @@ class BootstrapTest {
     private static FakeDisk diskWithStaleWal() throws Exception {
         var disk = new FakeDisk(1);
         SteppedEngine.started(disk).close();
-        var segment =
-                SteppedEngine.WAL_DIR.resolve(disk.list(SteppedEngine.WAL_DIR).getFirst());
+        var segment = WAL_DIR.resolve(disk.list(WAL_DIR).getFirst());
         var staleSegment = disk.bytes(segment);
         try (var member = SteppedEngine.started(disk)) {
             for (int i = 0; i < 20; i++) {
@@ -264,7 +265,7 @@ class BootstrapTest {
     @Test
     void staleWalIsNotAdvancedIfBackendListsOtherMembers() throws Exception {
         var disk = diskWithStaleWal();
-        long lastIndex = Wal.read(disk, SteppedEngine.WAL_DIR, Wal.SnapshotMark.NONE)
+        long lastIndex = Wal.read(disk, WAL_DIR, Wal.SnapshotMark.NONE)
                 .entries()
                 .getLast()
                 .index();
@@ -291,8 +292,7 @@ class BootstrapTest {
     private static FakeDisk restoredWithoutSnapshotFile() throws Exception {
         var disk = new FakeDisk(1);
         SteppedEngine.started(disk).close();
-        try (var wal = Wal.open(
-                        disk, SteppedEngine.WAL_DIR, Wal.SnapshotMark.NONE, (_, _) -> {}, new WalOptions(20_000))
+        try (var wal = Wal.open(disk, WAL_DIR, Wal.SnapshotMark.NONE, (_, _) -> {}, new WalOptions(20_000))
                 .wal()) {
             wal.saveSnapshot(new Wal.SnapshotMark(1, 1));
         }
@@ -372,15 +372,13 @@ class BootstrapTest {
     @Test
     void errorNamesCorruptSnapshotIfWalWasPurged() throws Exception {
         var disk = diskWithSnapshots();
-        for (var name : disk.list(SteppedEngine.SNAP_DIR)) {
+        for (var name : disk.list(SNAP_DIR)) {
             if (name.endsWith(".snap")) {
-                disk.flipBit(SteppedEngine.SNAP_DIR.resolve(name), 20, 0);
+                disk.flipBit(SNAP_DIR.resolve(name), 20, 0);
             }
         }
-        var first = disk.list(SteppedEngine.WAL_DIR).getFirst();
-        disk.rename(
-                SteppedEngine.WAL_DIR.resolve(first),
-                SteppedEngine.WAL_DIR.resolve(first.substring(0, 17) + "0000000000000005.wal"));
+        var first = disk.list(WAL_DIR).getFirst();
+        disk.rename(WAL_DIR.resolve(first), WAL_DIR.resolve(first.substring(0, 17) + "0000000000000005.wal"));
         for (int i = 0; i < 2; i++) {
             assertThatThrownBy(() -> SteppedEngine.started(disk, FREQUENT_SNAPSHOTS))
                     .isInstanceOf(IOException.class)
@@ -394,8 +392,7 @@ class BootstrapTest {
     @Test
     void walSnapshotRecordContainsConfState() throws Exception {
         var disk = diskWithSnapshots();
-        var newest = Objects.requireNonNull(
-                        new Snapshots(disk, SteppedEngine.SNAP_DIR, (_, _) -> {}).loadNewest(_ -> true))
+        var newest = requireNonNull(new Snapshots(disk, SNAP_DIR, (_, _) -> {}).loadNewest(_ -> true))
                 .meta();
         byte[] expected = new ProtoWriter(64)
                 .varint(1, newest.index())
@@ -403,8 +400,8 @@ class BootstrapTest {
                 .bytes(3, RaftCodec.encode(newest.conf()))
                 .toBytes();
         var wal = new ByteArrayOutputStream();
-        for (var name : disk.list(SteppedEngine.WAL_DIR)) {
-            wal.writeBytes(disk.bytes(SteppedEngine.WAL_DIR.resolve(name)));
+        for (var name : disk.list(WAL_DIR)) {
+            wal.writeBytes(disk.bytes(WAL_DIR.resolve(name)));
         }
         assertThat(HexFormat.of().formatHex(wal.toByteArray()))
                 .contains(HexFormat.of().formatHex(expected));
@@ -413,24 +410,22 @@ class BootstrapTest {
     @Test
     void errorNamesCorruptSnapshotIfWalStartsAtReceivedSnapshot() throws Exception {
         var disk = diskWithSnapshots();
-        var newest = Objects.requireNonNull(
-                        new Snapshots(disk, SteppedEngine.SNAP_DIR, (_, _) -> {}).loadNewest(_ -> true))
+        var newest = requireNonNull(new Snapshots(disk, SNAP_DIR, (_, _) -> {}).loadNewest(_ -> true))
                 .meta();
-        var metadata =
-                Wal.read(disk, SteppedEngine.WAL_DIR, Wal.SnapshotMark.NONE).metadata();
-        for (var name : disk.list(SteppedEngine.WAL_DIR)) {
-            disk.delete(SteppedEngine.WAL_DIR.resolve(name));
+        var metadata = Wal.read(disk, WAL_DIR, Wal.SnapshotMark.NONE).metadata();
+        for (var name : disk.list(WAL_DIR)) {
+            disk.delete(WAL_DIR.resolve(name));
         }
-        try (var wal = Wal.create(disk, SteppedEngine.WAL_DIR, metadata)) {
+        try (var wal = Wal.create(disk, WAL_DIR, metadata)) {
             var mark = new Wal.SnapshotMark(newest.index(), newest.term());
             var state = new HardState(newest.term(), 0, newest.index());
             wal.resetToSnapshot(mark, newest.conf(), state);
             wal.append(state, List.of(new Entry(newest.term(), newest.index() + 1, EntryType.NORMAL, new byte[] {1})));
             wal.sync();
         }
-        for (var name : disk.list(SteppedEngine.SNAP_DIR)) {
+        for (var name : disk.list(SNAP_DIR)) {
             if (name.endsWith(".snap")) {
-                disk.flipBit(SteppedEngine.SNAP_DIR.resolve(name), 20, 0);
+                disk.flipBit(SNAP_DIR.resolve(name), 20, 0);
             }
         }
         assertThatThrownBy(() -> SteppedEngine.started(disk, FREQUENT_SNAPSHOTS))
@@ -481,16 +476,16 @@ class BootstrapTest {
         var disk = diskWithSnapshots();
         var leftovers = List.of("tmp0", "db.tmp.1", "0000000000000003.snap.db");
         for (var name : leftovers) {
-            disk.put(SteppedEngine.SNAP_DIR.resolve(name), new byte[1]);
+            disk.put(SNAP_DIR.resolve(name), new byte[1]);
         }
         try (var _ = SteppedEngine.started(disk, FREQUENT_SNAPSHOTS)) {
-            assertThat(disk.list(SteppedEngine.SNAP_DIR)).doesNotContainAnyElementsOf(leftovers);
+            assertThat(disk.list(SNAP_DIR)).doesNotContainAnyElementsOf(leftovers);
             for (var name : leftovers) {
-                disk.put(SteppedEngine.SNAP_DIR.resolve(name), new byte[1]);
+                disk.put(SNAP_DIR.resolve(name), new byte[1]);
             }
             assertThatThrownBy(() -> SteppedEngine.started(disk, FREQUENT_SNAPSHOTS))
                     .isInstanceOf(LockedException.class);
-            assertThat(disk.list(SteppedEngine.SNAP_DIR)).containsAll(leftovers);
+            assertThat(disk.list(SNAP_DIR)).containsAll(leftovers);
         }
     }
 
@@ -498,16 +493,15 @@ class BootstrapTest {
     void walEntriesWithOlderTermThanSnapshotAreDropped() throws Exception {
         // etcd leaves the earlier entries in the WAL when it receives a snapshot.
         var disk = diskWithSnapshots();
-        var newest =
-                Objects.requireNonNull(new Snapshots(disk, SteppedEngine.SNAP_DIR, (_, _) -> {}).loadNewest(_ -> true));
+        var newest = requireNonNull(new Snapshots(disk, SNAP_DIR, (_, _) -> {}).loadNewest(_ -> true));
         long index = newest.meta().index();
         var meta = new SnapshotMeta(
                 index + 5, newest.meta().term() + 7, newest.meta().conf());
-        new Snapshots(disk, SteppedEngine.SNAP_DIR, (_, _) -> {}).save(new Snapshot(meta, newest.data()));
+        new Snapshots(disk, SNAP_DIR, (_, _) -> {}).save(new Snapshot(meta, newest.data()));
         long lastIndex;
         try (var wal = Wal.open(
                         disk,
-                        SteppedEngine.WAL_DIR,
+                        WAL_DIR,
                         new Wal.SnapshotMark(index, newest.meta().term()),
                         (_, _) -> {},
                         new dev.cetera.wal.WalOptions(20_000))
@@ -545,19 +539,19 @@ class BootstrapTest {
 
     /// Returns the path of a received database for the newest snapshot.
     private static java.nio.file.Path receivedDbPath(FakeDisk disk) throws IOException {
-        var newest = disk.list(SteppedEngine.SNAP_DIR).stream()
+        var newest = disk.list(SNAP_DIR).stream()
                 .filter(name -> name.endsWith(".snap"))
                 .sorted()
                 .reduce((_, later) -> later)
                 .orElseThrow();
-        return SteppedEngine.SNAP_DIR.resolve(newest.substring(17, 33) + ".snap.db");
+        return SNAP_DIR.resolve(newest.substring(17, 33) + ".snap.db");
     }
 
     @Test
     void snapshotNotRecordedInWalIsIgnored() throws Exception {
         var disk = diskWithSnapshots();
-        var snapshots = new Snapshots(disk, SteppedEngine.SNAP_DIR, (_, _) -> {});
-        var newest = Objects.requireNonNull(snapshots.loadNewest(_ -> true));
+        var snapshots = new Snapshots(disk, SNAP_DIR, (_, _) -> {});
+        var newest = requireNonNull(snapshots.loadNewest(_ -> true));
         var meta = newest.meta();
         snapshots.save(new Snapshot(new SnapshotMeta(meta.index() + 1_000, meta.term(), meta.conf()), newest.data()));
         try (var member = SteppedEngine.started(disk, FREQUENT_SNAPSHOTS)) {
@@ -570,8 +564,8 @@ class BootstrapTest {
     @Test
     void clusterVersionNewerThanSupportedIsRejected() throws Exception {
         var disk = diskWithSnapshots();
-        var snapshots = new Snapshots(disk, SteppedEngine.SNAP_DIR, (_, _) -> {});
-        var newest = Objects.requireNonNull(snapshots.loadNewest(_ -> true));
+        var snapshots = new Snapshots(disk, SNAP_DIR, (_, _) -> {});
+        var newest = requireNonNull(snapshots.loadNewest(_ -> true));
         var v2Store = new V2Store();
         v2Store.recover(newest.data());
         var members = new Members(v2Store);

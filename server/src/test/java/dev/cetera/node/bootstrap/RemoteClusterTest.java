@@ -1,5 +1,7 @@
 package dev.cetera.node.bootstrap;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.node.spi.PeerClient;
@@ -18,8 +20,8 @@ class RemoteClusterTest {
     void reportsOneErrorPerFailedPeerUrl() throws Exception {
         var line = "could not get cluster response from http://a: Get http://a/members: EOF";
         var neverCompletes = new CompletableFuture<PeerClient.ClusterView>();
-        var cluster = new RemoteCluster(stubPeerClient(Map.of(
-                "http://a", CompletableFuture.failedFuture(new PeerException(line)), "http://b", neverCompletes)));
+        var cluster = new RemoteCluster(
+                stubPeerClient(Map.of("http://a", failedFuture(new PeerException(line)), "http://b", neverCompletes)));
         assertThat(cluster.fetchCluster(List.of("http://a", "http://b"), TIMEOUT_NANOS))
                 .isEqualTo(new RemoteCluster.NotFound(
                         List.of(line, "could not get cluster response from http://b: request timed out")));
@@ -28,11 +30,8 @@ class RemoteClusterTest {
     @Test
     void usesFirstPeerUrlThatResponds() throws Exception {
         var view = new PeerClient.ClusterView(7, List.of());
-        var cluster = new RemoteCluster(stubPeerClient(Map.of(
-                "http://a",
-                CompletableFuture.failedFuture(new PeerException("refused")),
-                "http://b",
-                CompletableFuture.completedFuture(view))));
+        var cluster = new RemoteCluster(stubPeerClient(
+                Map.of("http://a", failedFuture(new PeerException("refused")), "http://b", completedFuture(view))));
         assertThat(cluster.fetchCluster(List.of("http://a", "http://b"), TIMEOUT_NANOS))
                 .isEqualTo(new RemoteCluster.Found(view));
     }

@@ -1,10 +1,10 @@
 package dev.cetera.node.engine;
 
+import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
-import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.apply.StateLimits;
 import dev.cetera.index.IndexLimits;
@@ -49,9 +49,7 @@ class ApplyBackpressureTest {
 
     private static InternalRaftRequest.Builder delete(String from, String end) {
         return InternalRaftRequest.newBuilder()
-                .setDeleteRange(DeleteRangeRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(from))
-                        .setRangeEnd(ByteString.copyFromUtf8(end)));
+                .setDeleteRange(deleteRangeRequest(ByteString.copyFromUtf8(from), ByteString.copyFromUtf8(end)));
     }
 
     private static long revision(TestMember member) {

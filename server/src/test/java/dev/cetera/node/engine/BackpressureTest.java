@@ -1,12 +1,12 @@
 package dev.cetera.node.engine;
 
+import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.AlarmType;
-import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.apply.StateLimits;
 import dev.cetera.index.IndexLimits;
@@ -39,9 +39,7 @@ class BackpressureTest {
         }
         leader.stalledStages.add(Stage.BOLT);
         leader.propose(InternalRaftRequest.newBuilder()
-                .setDeleteRange(DeleteRangeRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("k"))
-                        .setRangeEnd(ByteString.copyFromUtf8("l"))));
+                .setDeleteRange(deleteRangeRequest(ByteString.copyFromUtf8("k"), ByteString.copyFromUtf8("l"))));
         cluster.runUntilIdle();
         assertThat(leader.engine().machine().store().isIndexBehind()).isTrue();
     }

@@ -1,11 +1,11 @@
 package dev.cetera.node.engine;
 
+import static dev.cetera.rpc.GrpcRequests.physicalCompactionRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AlarmType;
-import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.CompactionResponse;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
@@ -280,8 +280,7 @@ class EngineTest {
             member.put("a", "1");
             member.put("a", "2");
             member.runUntilIdle();
-            var response = member.propose(InternalRaftRequest.newBuilder()
-                    .setCompaction(CompactionRequest.newBuilder().setRevision(3).setPhysical(true)));
+            var response = member.propose(InternalRaftRequest.newBuilder().setCompaction(physicalCompactionRequest(3)));
             while (member.engine.machine().store().view().compactRevision() < 3) {
                 member.engine.runBatch(Stage.RAFT);
                 member.engine.runBatch(Stage.WAL);

@@ -1,5 +1,8 @@
 package dev.cetera.node.engine;
 
+import static dev.cetera.rpc.GrpcRequests.deleteOp;
+import static dev.cetera.rpc.GrpcRequests.putOp;
+import static dev.cetera.rpc.GrpcRequests.rangeOp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -25,21 +28,15 @@ class NoSpaceTest {
     private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
     private static RequestOp put() {
-        return RequestOp.newBuilder()
-                .setRequestPut(PutRequest.newBuilder().setKey(KEY))
-                .build();
+        return putOp(PutRequest.newBuilder().setKey(KEY));
     }
 
     private static RequestOp delete() {
-        return RequestOp.newBuilder()
-                .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(KEY))
-                .build();
+        return deleteOp(DeleteRangeRequest.newBuilder().setKey(KEY));
     }
 
     private static RequestOp read() {
-        return RequestOp.newBuilder()
-                .setRequestRange(RangeRequest.newBuilder().setKey(KEY))
-                .build();
+        return rangeOp(RangeRequest.newBuilder().setKey(KEY));
     }
 
     private static InternalRaftRequest.Builder txn(RequestOp... ops) {

@@ -1,8 +1,8 @@
 package dev.cetera.node.engine;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
@@ -21,8 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PeerReleaseRulesTest {
     /// Proposes a role, a permission without keys for it, and a put.
     private static void proposeEmptyPermission(InMemoryCluster cluster, TestMember via) throws Exception {
-        var emptyRange =
-                Permission.newBuilder().setKey(ByteString.copyFromUtf8("z")).setRangeEnd(ByteString.copyFromUtf8("a"));
+        var emptyRange = Permission.newBuilder().setKey(copyFromUtf8("z")).setRangeEnd(copyFromUtf8("a"));
         var _ = via.propose(InternalRaftRequest.newBuilder()
                 .setAuthRoleAdd(AuthRoleAddRequest.newBuilder().setName("role")));
         var _ = via.propose(InternalRaftRequest.newBuilder()

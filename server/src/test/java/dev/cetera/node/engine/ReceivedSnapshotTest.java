@@ -1,5 +1,7 @@
 package dev.cetera.node.engine;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,7 +21,6 @@ import dev.cetera.schema.Bucket;
 import dev.cetera.v2.V2Store;
 import dev.cetera.version.Version;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -95,8 +96,7 @@ class ReceivedSnapshotTest {
 
     @Test
     void snapshotWithMalformedV2StoreIsRejected() throws Exception {
-        var invalidSnapshot =
-                new Snapshot(scene.message().snapshot().meta(), "{\"Root\":7}".getBytes(StandardCharsets.UTF_8));
+        var invalidSnapshot = new Snapshot(scene.message().snapshot().meta(), "{\"Root\":7}".getBytes(UTF_8));
         assertThatThrownBy(() -> member.receive(withSnapshot(scene.message(), invalidSnapshot), scene.database()))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("v2 store");
@@ -317,9 +317,8 @@ class ReceivedSnapshotTest {
         assertThat(oldView.isCurrent()).isFalse();
         assertThat(store.view().isCurrent()).isTrue();
         assertThat(store.view().revision()).isGreaterThan(oldView.revision());
-        assertThat(store.range(
-                        dev.cetera.mvcc.RangeQuery.between("before".getBytes(StandardCharsets.UTF_8), new byte[0])
-                                .atRevision(oldView.revision())))
+        assertThat(store.range(dev.cetera.mvcc.RangeQuery.between("before".getBytes(UTF_8), new byte[0])
+                        .atRevision(oldView.revision())))
                 .isInstanceOf(Outcome.Success.class);
     }
 
@@ -364,7 +363,7 @@ class ReceivedSnapshotTest {
         var path = Path.of("/x/db");
         scratchDisk.put(path, scene.database());
         try (var backend = Backend.open(scratchDisk, path)) {
-            backend.put(Bucket.AUTH, "authEnabled".getBytes(StandardCharsets.US_ASCII), new byte[] {1});
+            backend.put(Bucket.AUTH, "authEnabled".getBytes(US_ASCII), new byte[] {1});
             backend.consistentIndex(backend.consistentIndex());
             backend.commit();
         }

@@ -1,5 +1,6 @@
 package dev.cetera.node.engine;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.etcdserverpb.AlarmRequest;
@@ -9,7 +10,6 @@ import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.node.engine.InMemoryCluster.TestMember;
 import dev.cetera.node.spi.LogLimits;
-import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
 class SnapshotTest {
@@ -85,8 +85,7 @@ class SnapshotTest {
                     .hasSize(1)
                     .isEqualTo(leaderMachine.alarms().list());
             assertThat(machine.lessor().list()).containsExactly(77L);
-            assertThat(machine.lessor().timeToLiveWithKeys(77, 0).keys())
-                    .containsExactly("leased".getBytes(StandardCharsets.UTF_8));
+            assertThat(machine.lessor().timeToLiveWithKeys(77, 0).keys()).containsExactly("leased".getBytes(UTF_8));
             assertThat(machine.members().current())
                     .isEqualTo(leaderMachine.members().current());
             assertThat(v2StoreJson(machine)).isEqualTo(v2StoreJson(leaderMachine));
@@ -95,7 +94,7 @@ class SnapshotTest {
 
     /// Returns the v2 store without its statistics.
     private static String v2StoreJson(StateMachine machine) {
-        var json = new String(machine.saveV2Store(), StandardCharsets.UTF_8);
+        var json = new String(machine.saveV2Store(), UTF_8);
         return json.substring(0, json.indexOf("\"Stats\""));
     }
 

@@ -1,9 +1,9 @@
 package dev.cetera.node.lease;
 
+import static dev.cetera.rpc.GrpcRequests.timeToLiveWithKeysRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.Refusal;
-import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Membership;
@@ -52,15 +52,7 @@ class LeaseRouterTest {
     private static RecordingCallback<LeaseTimeToLiveResponse> timeToLive(
             InMemoryCluster.TestMember member, long lease) {
         var callback = new RecordingCallback<LeaseTimeToLiveResponse>();
-        member.engine()
-                .tasks()
-                .leaseRouter()
-                .timeToLive(
-                        LeaseTimeToLiveRequest.newBuilder()
-                                .setID(lease)
-                                .setKeys(true)
-                                .build(),
-                        callback);
+        member.engine().tasks().leaseRouter().timeToLive(timeToLiveWithKeysRequest(lease), callback);
         return callback;
     }
 

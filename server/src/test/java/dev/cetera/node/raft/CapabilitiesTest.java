@@ -1,10 +1,13 @@
 package dev.cetera.node.raft;
 
+import static dev.cetera.rpc.GrpcRequests.putOp;
+import static dev.cetera.rpc.GrpcRequests.rangeOp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.Compare;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
@@ -25,15 +28,11 @@ final class CapabilitiesTest {
     private static final Capabilities V3_4 = new Capabilities(new Version(3, 4, 0));
 
     private static RequestOp put() {
-        return RequestOp.newBuilder()
-                .setRequestPut(PutRequest.newBuilder().setKey(KEY))
-                .build();
+        return putOp(PutRequest.newBuilder().setKey(KEY));
     }
 
     private static RequestOp range() {
-        return RequestOp.newBuilder()
-                .setRequestRange(RangeRequest.newBuilder().setKey(KEY))
-                .build();
+        return rangeOp(RangeRequest.newBuilder().setKey(KEY));
     }
 
     private static RequestOp nested() {
@@ -46,7 +45,7 @@ final class CapabilitiesTest {
         return InternalRaftRequest.newBuilder().setTxn(txn);
     }
 
-    private static InternalRaftRequest.Builder alarm(AlarmRequest.AlarmAction action, AlarmType type) {
+    private static InternalRaftRequest.Builder alarm(AlarmAction action, AlarmType type) {
         return InternalRaftRequest.newBuilder()
                 .setAlarm(AlarmRequest.newBuilder().setAction(action).setAlarm(type));
     }
@@ -91,13 +90,11 @@ final class CapabilitiesTest {
 
     @Test
     void raisingCorruptAlarmNeedsClusterVersion33() {
-        var activateCorrupt = alarm(AlarmRequest.AlarmAction.ACTIVATE, AlarmType.CORRUPT);
+        var activateCorrupt = alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT);
         assertThat(V3_2.check(activateCorrupt)).isEqualTo(Refusal.CORRUPT_ALARM_NEEDS_NEWER_CLUSTER);
         assertThat(V3_3.check(activateCorrupt)).isNull();
-        assertThat(V3_2.check(alarm(AlarmRequest.AlarmAction.DEACTIVATE, AlarmType.CORRUPT)))
-                .isNull();
-        assertThat(V3_2.check(alarm(AlarmRequest.AlarmAction.ACTIVATE, AlarmType.NOSPACE)))
-                .isNull();
+        assertThat(V3_2.check(alarm(AlarmAction.DEACTIVATE, AlarmType.CORRUPT))).isNull();
+        assertThat(V3_2.check(alarm(AlarmAction.ACTIVATE, AlarmType.NOSPACE))).isNull();
     }
 
     @Test

@@ -8,6 +8,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.authpb.UserAddOptions;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
 import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
@@ -48,9 +49,7 @@ class AdmissionByReleaseTest {
     @Test
     void requestsThatReleasesApplyDifferentlyAreNotProposed() throws Exception {
         long appliedIndex = fixture.member.engine.state().appliedIndex();
-        var alarm = AlarmRequest.newBuilder()
-                .setAction(AlarmRequest.AlarmAction.ACTIVATE)
-                .setMemberID(1);
+        var alarm = AlarmRequest.newBuilder().setAction(AlarmAction.ACTIVATE).setMemberID(1);
         assertThat(callForError("Maintenance/Alarm", alarm)).isEmpty();
         assertThat(callForError("Maintenance/Alarm", alarm.setAlarmValue(9)))
                 .isEqualTo(Refusal.UNKNOWN_ALARM_TYPE.text());

@@ -1,5 +1,11 @@
 package dev.cetera.node.request;
 
+import static dev.cetera.node.request.AuthFixture.anonymous;
+import static dev.cetera.rpc.GrpcRequests.authenticateRequest;
+import static dev.cetera.rpc.GrpcRequests.changePasswordRequest;
+import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;
+import static dev.cetera.rpc.GrpcRequests.timeToLiveWithKeysRequest;
+import static dev.cetera.rpc.GrpcRequests.watchRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -12,7 +18,6 @@ import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
 import dev.cetera.api.etcdserverpb.AuthUserAddResponse;
 import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
 import dev.cetera.api.etcdserverpb.AuthUserDeleteRequest;
-import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cetera.api.etcdserverpb.AuthUserRevokeRoleRequest;
 import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
@@ -22,7 +27,6 @@ import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
-import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
@@ -73,7 +77,7 @@ class AuthAdvisoriesTest {
     }
 
     private void put(String key, long lease) throws Exception {
-        var headers = fixture.node.isAuthEnabled() ? fixture.headersFor("root") : AuthFixture.anonymous();
+        var headers = fixture.node.isAuthEnabled() ? fixture.headersFor("root") : anonymous();
         assertThat(callForError("KV/Put", putRequest(key).setLease(lease).build(), headers))
                 .isEmpty();
     }
@@ -114,7 +118,7 @@ class AuthAdvisoriesTest {
             }) {
                 assertThat(callForError("KV/Txn", nested(op, depth), fixture.headersFor("u")))
                         .isEqualTo(DENIED);
-                assertThat(callForError("KV/Txn", nested(op, depth), AuthFixture.anonymous()))
+                assertThat(callForError("KV/Txn", nested(op, depth), anonymous()))
                         .isEqualTo(USER_EMPTY);
             }
         }
@@ -127,17 +131,15 @@ class AuthAdvisoriesTest {
                 .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                 .setAlarm(AlarmType.NOSPACE)
                 .build();
-        assertThat(callForError("Maintenance/Alarm", alarm, AuthFixture.anonymous()))
-                .isEqualTo(USER_EMPTY);
+        assertThat(callForError("Maintenance/Alarm", alarm, anonymous())).isEqualTo(USER_EMPTY);
         assertThat(callForError("Maintenance/Alarm", alarm, fixture.headersFor("u")))
                 .isEqualTo(DENIED);
         assertThat(fixture.node.alarms()).isEmpty();
         var compact = CompactionRequest.newBuilder().setRevision(2).build();
-        assertThat(callForError("KV/Compact", compact, AuthFixture.anonymous())).isEqualTo(USER_EMPTY);
+        assertThat(callForError("KV/Compact", compact, anonymous())).isEqualTo(USER_EMPTY);
         assertThat(callForError("KV/Compact", compact, fixture.headersFor("u"))).isEqualTo(DENIED);
         var grant = LeaseGrantRequest.newBuilder().setTTL(10).build();
-        assertThat(callForError("Lease/LeaseGrant", grant, AuthFixture.anonymous()))
-                .isEqualTo(USER_EMPTY);
+        assertThat(callForError("Lease/LeaseGrant", grant, anonymous())).isEqualTo(USER_EMPTY);
     }
 
     /// GHSA-xg4h-6gfc-h4m8: the permission for one key also allowed watching all keys after it.
@@ -155,10 +157,7 @@ class AuthAdvisoriesTest {
     }
 
     private static WatchRequest watchCreateRequest(String key, String end) {
-        return WatchRequest.newBuilder()
-                .setCreateRequest(
-                        WatchCreateRequest.newBuilder().setKey(bytes(key)).setRangeEnd(bytes(end)))
-                .build();
+        return watchRequest(WatchCreateRequest.newBuilder().setKey(bytes(key)).setRangeEnd(bytes(end)));
     }
 
     /// GHSA of June 2023: the keys of a lease were returned to any caller.
@@ -170,11 +169,10 @@ class AuthAdvisoriesTest {
                         fixture.headersFor("u")))
                 .isEmpty();
         put("secret", 5);
-        var request = LeaseTimeToLiveRequest.newBuilder().setID(5).setKeys(true).build();
+        var request = timeToLiveWithKeysRequest(5);
         assertThat(callForError("Lease/LeaseTimeToLive", request, fixture.headersFor("u")))
                 .isEqualTo(DENIED);
-        assertThat(callForError("Lease/LeaseTimeToLive", request, AuthFixture.anonymous()))
-                .isEqualTo(USER_EMPTY);
+        assertThat(callForError("Lease/LeaseTimeToLive", request, anonymous())).isEqualTo(USER_EMPTY);
         var rootResult = fixture.call("Lease/LeaseTimeToLive", request, fixture.headersFor("root"));
         assertThat(LeaseTimeToLiveResponse.parseFrom(rootResult.messages().getFirst())
                         .getKeysList())
@@ -187,8 +185,7 @@ class AuthAdvisoriesTest {
         fixture.hasher.checkCount = 0;
         var login = AuthenticateRequest.newBuilder().setName("unknown").build();
 
-        assertThat(callForError("Auth/Authenticate", login, AuthFixture.anonymous()))
-                .isEqualTo(Refusal.AUTH_FAILED.text());
+        assertThat(callForError("Auth/Authenticate", login, anonymous())).isEqualTo(Refusal.AUTH_FAILED.text());
 
         assertThat(fixture.hasher.hashCount).isOne();
         assertThat(fixture.hasher.checkCount).isZero();
@@ -202,12 +199,12 @@ class AuthAdvisoriesTest {
         assertThat(callForError("Auth/UserAdd", add.build(), fixture.headersFor("root")))
                 .isEmpty();
         var login = AuthenticateRequest.newBuilder().setName("short");
-        assertThat(callForError("Auth/Authenticate", login.setPassword("x").build(), AuthFixture.anonymous()))
+        assertThat(callForError("Auth/Authenticate", login.setPassword("x").build(), anonymous()))
                 .isEmpty();
         try (var log = new LogLines("etcdserver")) {
             for (var guess : new String[] {"", "X", "xx", "x ", "x\0"}) {
                 assertThat(callForError(
-                                "Auth/Authenticate", login.setPassword(guess).build(), AuthFixture.anonymous()))
+                                "Auth/Authenticate", login.setPassword(guess).build(), anonymous()))
                         .as("guess '%s'", guess)
                         .isEqualTo(Refusal.AUTH_FAILED.text());
             }
@@ -295,7 +292,7 @@ class AuthAdvisoriesTest {
     @Test
     void anonymousWatchIsCanceledWhenAuthIsEnabled() throws Exception {
         try (var freshFixture = new AuthFixture()) {
-            var call = freshFixture.open("Watch/Watch", AuthFixture.anonymous());
+            var call = freshFixture.open("Watch/Watch", anonymous());
             call.send(watchCreateRequest("k", "l"));
             freshFixture.enableAuth();
             var lastResponse = WatchResponse.parseFrom(call.result().messages().getLast());
@@ -306,20 +303,14 @@ class AuthAdvisoriesTest {
     @Test
     void passwordChangeInvalidatesTokens() throws Exception {
         var oldToken = fixture.headersFor("u");
-        var change = AuthUserChangePasswordRequest.newBuilder()
-                .setName("u")
-                .setPassword("other")
-                .build();
+        var change = changePasswordRequest("u", "other");
         assertThat(callForError("Auth/UserChangePassword", change, fixture.headersFor("root")))
                 .isEmpty();
         assertThat(callForError("KV/Range", range("k1", "").build(), oldToken)).isEqualTo(Refusal.INVALID_TOKEN.text());
-        var oldLogin =
-                AuthenticateRequest.newBuilder().setName("u").setPassword("pw").build();
-        assertThat(callForError("Auth/Authenticate", oldLogin, AuthFixture.anonymous()))
-                .isEqualTo(Refusal.AUTH_FAILED.text());
+        var oldLogin = authenticateRequest("u", "pw");
+        assertThat(callForError("Auth/Authenticate", oldLogin, anonymous())).isEqualTo(Refusal.AUTH_FAILED.text());
         var newLogin = oldLogin.toBuilder().setPassword("other").build();
-        assertThat(callForError("Auth/Authenticate", newLogin, AuthFixture.anonymous()))
-                .isEmpty();
+        assertThat(callForError("Auth/Authenticate", newLogin, anonymous())).isEmpty();
     }
 
     @Test
@@ -339,10 +330,7 @@ class AuthAdvisoriesTest {
         var puts = new RecordingCallback<dev.cetera.api.etcdserverpb.PutResponse>();
         var change = new RecordingCallback<com.google.protobuf.Message>();
         fixture.node.authRequest(
-                InternalRaftRequest.newBuilder()
-                        .setAuthUserGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                                .setUser("writer")
-                                .setRole("u")),
+                InternalRaftRequest.newBuilder().setAuthUserGrantRole(grantRoleRequest("writer", "u")),
                 com.google.protobuf.Message.class,
                 change);
         fixture.node.asCaller(new Caller.User("u")).put(putRequest("k1").build(), puts);
@@ -418,12 +406,10 @@ class AuthAdvisoriesTest {
             freshFixture.addUser("stranger", null, "", "");
             freshFixture.addUser("writer", Permission.Type.WRITE, "k", "l");
             var grant = LeaseGrantRequest.newBuilder().setID(5).setTTL(100).build();
-            assertThat(freshFixture
-                            .call("Lease/LeaseGrant", grant, AuthFixture.anonymous())
-                            .errorText())
+            assertThat(freshFixture.call("Lease/LeaseGrant", grant, anonymous()).errorText())
                     .isEmpty();
             var put = putRequest("k1").setLease(5).build();
-            assertThat(freshFixture.call("KV/Put", put, AuthFixture.anonymous()).errorText())
+            assertThat(freshFixture.call("KV/Put", put, anonymous()).errorText())
                     .isEmpty();
             freshFixture.enableAuth();
             var expiredToken = freshFixture.headersFor("writer");
@@ -437,7 +423,7 @@ class AuthAdvisoriesTest {
                             .getTTL())
                     .isEqualTo(100);
             assertThat(freshFixture
-                            .call("Lease/LeaseKeepAlive", renewal, AuthFixture.anonymous())
+                            .call("Lease/LeaseKeepAlive", renewal, anonymous())
                             .errorText())
                     .isEqualTo(USER_EMPTY);
             assertThat(freshFixture
@@ -451,12 +437,9 @@ class AuthAdvisoriesTest {
     void authenticateFailsWithoutTokenProvider() throws Exception {
         try (var freshFixture = new AuthFixture(new FakeDisk(1), TokenProvider.none())) {
             freshFixture.enableAuth();
-            var request = AuthenticateRequest.newBuilder()
-                    .setName("root")
-                    .setPassword("pw")
-                    .build();
+            var request = authenticateRequest("root", "pw");
             assertThat(freshFixture
-                            .call("Auth/Authenticate", request, AuthFixture.anonymous())
+                            .call("Auth/Authenticate", request, anonymous())
                             .errorText())
                     .isEqualTo(Refusal.AUTH_FAILED.text());
         }
@@ -469,8 +452,7 @@ class AuthAdvisoriesTest {
         assertThat(callForError("Auth/UserAdd", add.build(), fixture.headersFor("root")))
                 .isEmpty();
         var request = AuthenticateRequest.newBuilder().setName("byname").build();
-        assertThat(callForError("Auth/Authenticate", request, AuthFixture.anonymous()))
-                .isEqualTo(Refusal.AUTH_FAILED.text());
+        assertThat(callForError("Auth/Authenticate", request, anonymous())).isEqualTo(Refusal.AUTH_FAILED.text());
     }
 
     /// A cluster of Cetera members keeps no password in its WAL.
@@ -480,14 +462,14 @@ class AuthAdvisoriesTest {
         try (var freshFixture = new AuthFixture(disk)) {
             var add = AuthUserAddRequest.newBuilder().setName("someone").setPassword("verysecret");
             assertThat(freshFixture
-                            .call("Auth/UserAdd", add.build(), AuthFixture.anonymous())
+                            .call("Auth/UserAdd", add.build(), anonymous())
                             .errorText())
                     .isEmpty();
             var change = AuthUserChangePasswordRequest.newBuilder()
                     .setName("someone")
                     .setPassword("mostsecret");
             assertThat(freshFixture
-                            .call("Auth/UserChangePassword", change.build(), AuthFixture.anonymous())
+                            .call("Auth/UserChangePassword", change.build(), anonymous())
                             .errorText())
                     .isEmpty();
             freshFixture.member.engine.timers().commit();

@@ -1,5 +1,9 @@
 package dev.cetera.node.request;
 
+import static dev.cetera.rpc.GrpcRequests.authenticateRequest;
+import static dev.cetera.rpc.GrpcRequests.grantPermissionRequest;
+import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;
+import static dev.cetera.rpc.GrpcRequests.userAddRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -8,10 +12,6 @@ import com.google.protobuf.MessageLite;
 import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.etcdserverpb.AuthEnableRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
-import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
-import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
-import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
-import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.AuthenticateResponse;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.auth.Bcrypt;
@@ -213,15 +213,14 @@ public final class AuthFixture implements AutoCloseable {
 
     /// A user with a role of the same name that has one permission; null for none.
     void addUser(String name, Permission.@Nullable Type type, String key, String end) throws Exception {
-        authRequest(InternalRaftRequest.newBuilder()
-                .setAuthUserAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword("pw")));
+        authRequest(InternalRaftRequest.newBuilder().setAuthUserAdd(userAddRequest(name, "pw")));
         if (type != null) {
             authRequest(InternalRaftRequest.newBuilder()
                     .setAuthRoleAdd(AuthRoleAddRequest.newBuilder().setName(name)));
             authRequest(InternalRaftRequest.newBuilder()
-                    .setAuthRoleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder()
-                            .setName(name)
-                            .setPerm(Permission.newBuilder()
+                    .setAuthRoleGrantPermission(grantPermissionRequest(
+                            name,
+                            Permission.newBuilder()
                                     .setPermType(type)
                                     .setKey(ByteString.copyFromUtf8(key))
                                     .setRangeEnd(ByteString.copyFromUtf8(end)))));
@@ -230,9 +229,7 @@ public final class AuthFixture implements AutoCloseable {
     }
 
     void grantRole(String user, String role) throws Exception {
-        authRequest(InternalRaftRequest.newBuilder()
-                .setAuthUserGrantRole(
-                        AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role)));
+        authRequest(InternalRaftRequest.newBuilder().setAuthUserGrantRole(grantRoleRequest(user, role)));
     }
 
     /// Adds the user root, and enables authentication.
@@ -249,8 +246,7 @@ public final class AuthFixture implements AutoCloseable {
             return cached;
         }
         var callback = new RecordingCallback<AuthenticateResponse>();
-        node.authenticate(
-                AuthenticateRequest.newBuilder().setName(user).setPassword("pw").build(), callback);
+        node.authenticate(authenticateRequest(user, "pw"), callback);
         runUntilIdle();
         assertThat(callback.refusals).isEmpty();
         var token = callback.values.getFirst().getToken();

@@ -1,5 +1,11 @@
 package dev.cetera.node.request;
 
+import static dev.cetera.rpc.GrpcRequests.authenticateRequest;
+import static dev.cetera.rpc.GrpcRequests.changePasswordRequest;
+import static dev.cetera.rpc.GrpcRequests.grantPermissionRequest;
+import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;
+import static dev.cetera.rpc.GrpcRequests.userAddRequest;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -12,11 +18,7 @@ import dev.cetera.api.etcdserverpb.AlarmResponse;
 import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.AuthEnableRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
-import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
-import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
-import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
-import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.AuthenticateResponse;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.CompactionResponse;
@@ -47,7 +49,6 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /// Users and tokens over several members.
@@ -74,19 +75,9 @@ class AuthInClusterTest {
     }
 
     private void addRoot(InMemoryCluster cluster, InMemoryCluster.TestMember via) throws Exception {
+        authRequest(cluster, via, InternalRaftRequest.newBuilder().setAuthUserAdd(userAddRequest("root", "pw")));
         authRequest(
-                cluster,
-                via,
-                InternalRaftRequest.newBuilder()
-                        .setAuthUserAdd(
-                                AuthUserAddRequest.newBuilder().setName("root").setPassword("pw")));
-        authRequest(
-                cluster,
-                via,
-                InternalRaftRequest.newBuilder()
-                        .setAuthUserGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                                .setUser("root")
-                                .setRole("root")));
+                cluster, via, InternalRaftRequest.newBuilder().setAuthUserGrantRole(grantRoleRequest("root", "root")));
     }
 
     private void enableAuth(InMemoryCluster cluster) throws Exception {
@@ -104,8 +95,7 @@ class AuthInClusterTest {
     }
 
     private static ByteString rootPasswordHash(InMemoryCluster.TestMember member) {
-        return Objects.requireNonNull(
-                member.engine().machine().authStore().current().passwordHash("root"));
+        return requireNonNull(member.engine().machine().authStore().current().passwordHash("root"));
     }
 
     @Test
@@ -116,10 +106,7 @@ class AuthInClusterTest {
             authRequest(
                     cluster,
                     cluster.leader(),
-                    InternalRaftRequest.newBuilder()
-                            .setAuthUserChangePassword(AuthUserChangePasswordRequest.newBuilder()
-                                    .setName("root")
-                                    .setPassword("other")));
+                    InternalRaftRequest.newBuilder().setAuthUserChangePassword(changePasswordRequest("root", "other")));
             var rows = new HashSet<List<ByteString>>();
             for (var member : cluster.members.values()) {
                 rows.add(userRows(member));
@@ -145,8 +132,7 @@ class AuthInClusterTest {
     }
 
     private static InternalRaftRequest.Builder addUser(String name, String password) {
-        return InternalRaftRequest.newBuilder()
-                .setAuthUserAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword(password));
+        return InternalRaftRequest.newBuilder().setAuthUserAdd(userAddRequest(name, password));
     }
 
     /// etcd 3.4 members reject a longer password at apply time, so their auth revision would fall behind.
@@ -175,9 +161,8 @@ class AuthInClusterTest {
 
     private static InternalRaftRequest.Builder grantEmptyPermission() {
         return InternalRaftRequest.newBuilder()
-                .setAuthRoleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder()
-                        .setName("r")
-                        .setPerm(Permission.newBuilder().setRangeEnd(ByteString.copyFromUtf8("\0"))));
+                .setAuthRoleGrantPermission(grantPermissionRequest(
+                        "r", Permission.newBuilder().setRangeEnd(ByteString.copyFromUtf8("\0"))));
     }
 
     /// etcdctl 3.2 sends one for `role grant-permission r read "" --prefix`. etcd 3.4 members reject it at apply time,
@@ -211,12 +196,7 @@ class AuthInClusterTest {
             var result = new RecordingCallback<Message>();
             var node = nodeOf(cluster.leader());
             node.authRequest(
-                    InternalRaftRequest.newBuilder()
-                            .setAuthUserAdd(AuthUserAddRequest.newBuilder()
-                                    .setName(name)
-                                    .setPassword("pw")),
-                    Message.class,
-                    result);
+                    InternalRaftRequest.newBuilder().setAuthUserAdd(userAddRequest(name, "pw")), Message.class, result);
             node.authRequest(
                     InternalRaftRequest.newBuilder()
                             .setAuthRoleAdd(AuthRoleAddRequest.newBuilder().setName(name)),
@@ -231,13 +211,7 @@ class AuthInClusterTest {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             enableAuth(cluster);
             var login = new RecordingCallback<AuthenticateResponse>();
-            nodeOf(cluster.follower())
-                    .authenticate(
-                            AuthenticateRequest.newBuilder()
-                                    .setName("root")
-                                    .setPassword("pw")
-                                    .build(),
-                            login);
+            nodeOf(cluster.follower()).authenticate(authenticateRequest("root", "pw"), login);
             cluster.runUntilIdle();
             var token = login.values.getFirst().getToken();
             for (var member : cluster.members.values()) {
@@ -264,12 +238,7 @@ class AuthInClusterTest {
                     InternalRaftRequest.newBuilder()
                             .setAuthRoleAdd(AuthRoleAddRequest.newBuilder().setName("r")));
             authRequest(
-                    cluster,
-                    root,
-                    InternalRaftRequest.newBuilder()
-                            .setAuthUserGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                                    .setUser("u")
-                                    .setRole("r")));
+                    cluster, root, InternalRaftRequest.newBuilder().setAuthUserGrantRole(grantRoleRequest("u", "r")));
             var lagging = cluster.follower();
             lagging.stalledStages.add(Engine.Stage.APPLY);
             var key = ByteString.copyFromUtf8("key");
@@ -277,9 +246,9 @@ class AuthInClusterTest {
                     cluster,
                     root,
                     InternalRaftRequest.newBuilder()
-                            .setAuthRoleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder()
-                                    .setName("r")
-                                    .setPerm(Permission.newBuilder()
+                            .setAuthRoleGrantPermission(grantPermissionRequest(
+                                    "r",
+                                    Permission.newBuilder()
                                             .setPermType(Permission.Type.WRITE)
                                             .setKey(key))));
             var granted = new RecordingCallback<PutResponse>();

@@ -1,5 +1,7 @@
 package dev.cetera.node.request;
 
+import static dev.cetera.rpc.GrpcRequests.authenticateRequest;
+import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -27,10 +29,8 @@ import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
 import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
 import dev.cetera.api.etcdserverpb.AuthUserDeleteRequest;
 import dev.cetera.api.etcdserverpb.AuthUserGetRequest;
-import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cetera.api.etcdserverpb.AuthUserListRequest;
 import dev.cetera.api.etcdserverpb.AuthUserRevokeRoleRequest;
-import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.ClusterGrpc;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.Compare;
@@ -399,14 +399,7 @@ class AuthorizationMatrixTest {
 
     /// Root's requests have no effect, because these users and roles do not exist. AuthDisable must be the last row.
     private static void addAuthRows(List<Row> rows) {
-        rows.add(new Row(
-                "Auth/Authenticate",
-                "",
-                AuthenticateRequest.newBuilder()
-                        .setName("reader")
-                        .setPassword("?")
-                        .build(),
-                ALL_CALLERS));
+        rows.add(new Row("Auth/Authenticate", "", authenticateRequest("reader", "?"), ALL_CALLERS));
         rows.add(new Row(
                 "Auth/UserGet",
                 "own",
@@ -432,7 +425,7 @@ class AuthorizationMatrixTest {
                 AuthUserAddRequest.newBuilder().setName("root").build(),
                 AuthUserDeleteRequest.newBuilder().setName("x").build(),
                 AuthUserChangePasswordRequest.newBuilder().setName("x").build(),
-                AuthUserGrantRoleRequest.newBuilder().setUser("x").setRole("x").build(),
+                grantRoleRequest("x", "x"),
                 AuthUserRevokeRoleRequest.newBuilder().setName("x").setRole("x").build(),
                 AuthRoleListRequest.getDefaultInstance(),
                 AuthRoleAddRequest.newBuilder().setName("root").build(),

@@ -1,5 +1,6 @@
 package dev.cetera.node.request;
 
+import static dev.cetera.rpc.GrpcRequests.putOp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -42,8 +43,7 @@ final class DeferredReadsTest {
             .build();
 
     private static final TxnRequest PUT_AND_SORT = TxnRequest.newBuilder()
-            .addSuccess(
-                    RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(FIRST_KEY)))
+            .addSuccess(putOp(PutRequest.newBuilder().setKey(FIRST_KEY)))
             .addSuccess(RequestOp.newBuilder().setRequestRange(SORTED))
             .build();
 

@@ -1,5 +1,7 @@
 package dev.cetera.node.request;
 
+import static dev.cetera.rpc.GrpcRequests.putOp;
+import static dev.cetera.rpc.GrpcRequests.rangeOp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -33,10 +35,8 @@ class KeyRequestsTest {
     /// Puts the key and reads it at a revision.
     private static TxnRequest.Builder txn(long revision, long lease) {
         return TxnRequest.newBuilder()
-                .addSuccess(RequestOp.newBuilder()
-                        .setRequestPut(PutRequest.newBuilder().setKey(KEY).setLease(lease)))
-                .addSuccess(RequestOp.newBuilder()
-                        .setRequestRange(RangeRequest.newBuilder().setKey(KEY).setRevision(revision)));
+                .addSuccess(putOp(PutRequest.newBuilder().setKey(KEY).setLease(lease)))
+                .addSuccess(rangeOp(RangeRequest.newBuilder().setKey(KEY).setRevision(revision)));
     }
 
     private static RecordingCallback<StreamedResponse<TxnResponse>> executeTxn(

@@ -1,5 +1,6 @@
 package dev.cetera.node.request;
 
+import static dev.cetera.rpc.GrpcRequests.timeToLiveWithKeysRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -22,8 +23,7 @@ import org.junit.jupiter.api.Test;
 /// Lists the keys of a lease that are too large for one chunk.
 class LeaseKeysTest {
     private static final long LEASE = 7;
-    private static final LeaseTimeToLiveRequest REQUEST =
-            LeaseTimeToLiveRequest.newBuilder().setID(LEASE).setKeys(true).build();
+    private static final LeaseTimeToLiveRequest REQUEST = timeToLiveWithKeysRequest(LEASE);
 
     private final SteppedEngine member;
     private final LocalNode node;

@@ -1,14 +1,16 @@
 package dev.cetera.node.runtime;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static dev.cetera.rpc.GrpcRequests.physicalCompactionRequest;
+import static dev.cetera.rpc.GrpcRequests.putRequest;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
-import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.CompactionResponse;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
-import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.PutResponse;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.config.Clustering;
@@ -34,7 +36,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
@@ -91,7 +92,7 @@ class MemberRuntimeTest {
                 1,
                 fatalError::complete);
         var member = MemberRuntime.start(disk, config, _ -> {}, environment);
-        member.published().get(60, TimeUnit.SECONDS);
+        member.published().get(60, SECONDS);
         return member;
     }
 
@@ -112,25 +113,21 @@ class MemberRuntimeTest {
     }
 
     private static CompletableFuture<PutResponse> put(MemberRuntime member, String key) {
-        var request = PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(key))
-                .setValue(ByteString.copyFromUtf8("value"))
-                .build();
+        var request = putRequest(copyFromUtf8(key), copyFromUtf8("value"));
         return future(callback -> member.node().put(request, callback));
     }
 
     private static RawRangeResponse get(MemberRuntime member, String key) throws Exception {
-        var request =
-                RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
+        var request = RangeRequest.newBuilder().setKey(copyFromUtf8(key)).build();
         return MemberRuntimeTest.<RawRangeResponse>future(
                         callback -> member.node().range(request, callback))
-                .get(60, TimeUnit.SECONDS);
+                .get(60, SECONDS);
     }
 
     @Test
     void putSurvivesRestart() throws Exception {
         try (var member = start(Disk.real(), dir)) {
-            assertThat(put(member, "a").get(60, TimeUnit.SECONDS).getHeader().getRevision())
+            assertThat(put(member, "a").get(60, SECONDS).getHeader().getRevision())
                     .isEqualTo(2);
         }
         try (var restarted = start(Disk.real(), dir)) {
@@ -146,17 +143,14 @@ class MemberRuntimeTest {
         var request = builder.setKey(zeroKey).setRangeEnd(zeroKey).build();
         return MemberRuntimeTest.<RawRangeResponse>future(
                         callback -> member.node().range(request, callback))
-                .get(60, TimeUnit.SECONDS);
+                .get(60, SECONDS);
     }
 
     private static void fill(MemberRuntime member, String value) throws Exception {
         for (int i = 0; i < 40; i++) {
-            var request = PutRequest.newBuilder()
-                    .setKey(ByteString.copyFromUtf8("k" + (10 + i)))
-                    .setValue(ByteString.copyFromUtf8(value.repeat(10_000)))
-                    .build();
+            var request = putRequest(copyFromUtf8("k" + (10 + i)), copyFromUtf8(value.repeat(10_000)));
             MemberRuntimeTest.<PutResponse>future(callback -> member.node().put(request, callback))
-                    .get(60, TimeUnit.SECONDS);
+                    .get(60, SECONDS);
         }
     }
 
@@ -171,22 +165,19 @@ class MemberRuntimeTest {
             assertThat(response.count()).isEqualTo(40);
             assertThat(stream.bytes()).isBetween(400_000L, 410_000L);
             fill(member, "b");
-            var compaction = CompactionRequest.newBuilder()
-                    .setRevision(81)
-                    .setPhysical(true)
-                    .build();
+            var compaction = physicalCompactionRequest(81);
             MemberRuntimeTest.<CompactionResponse>future(
                             callback -> member.node().compact(compaction, callback))
-                    .get(60, TimeUnit.SECONDS);
+                    .get(60, SECONDS);
             for (int i = 0; i < 40; i++) {
                 var chunk = MemberRuntimeTest.<List<KeyValue>>future(callback -> stream.readNext(1, callback))
-                        .get(60, TimeUnit.SECONDS);
+                        .get(60, SECONDS);
                 assertThat(chunk).hasSize(1);
                 assertThat(chunk.getFirst().key()).asString().isEqualTo("k" + (10 + i));
                 assertThat(chunk.getFirst().value()[0]).isEqualTo((byte) 'a');
             }
             assertThat(MemberRuntimeTest.<List<KeyValue>>future(callback -> stream.readNext(1, callback))
-                            .get(60, TimeUnit.SECONDS))
+                            .get(60, SECONDS))
                     .isEmpty();
         }
     }
@@ -213,11 +204,11 @@ class MemberRuntimeTest {
     @Test
     void hashKvAtRevisionZeroReportsCurrentRevision() throws Exception {
         try (var member = start(Disk.real(), dir)) {
-            put(member, "a").get(60, TimeUnit.SECONDS);
-            put(member, "b").get(60, TimeUnit.SECONDS);
+            put(member, "a").get(60, SECONDS);
+            put(member, "b").get(60, SECONDS);
             var hash = MemberRuntimeTest.<HashKVResponse>future(
                             callback -> member.node().hashKv(0, callback))
-                    .get(60, TimeUnit.SECONDS);
+                    .get(60, SECONDS);
             assertThat(hash.getHeader().getRevision()).isEqualTo(3);
         }
     }
@@ -226,7 +217,7 @@ class MemberRuntimeTest {
     void secondMemberOnLockedDataDirFailsAndFirstKeepsServing() throws Exception {
         try (var member = start(Disk.real(), dir)) {
             assertThatThrownBy(() -> start(Disk.real(), dir)).isInstanceOf(LockedException.class);
-            assertThat(put(member, "a").get(60, TimeUnit.SECONDS).getHeader().getRevision())
+            assertThat(put(member, "a").get(60, SECONDS).getHeader().getRevision())
                     .isEqualTo(2);
         }
     }
@@ -245,7 +236,7 @@ class MemberRuntimeTest {
         member.close();
         member.close();
         assertThat(put(member, "a"))
-                .failsWithin(60, TimeUnit.SECONDS)
+                .failsWithin(60, SECONDS)
                 .withThrowableThat()
                 .withMessageContaining("STOPPED");
         assertThatThrownBy(() -> get(member, "a")).hasMessageContaining("STOPPED");
@@ -260,12 +251,9 @@ class MemberRuntimeTest {
         }
         var puts = List.of(put(member, "a"), put(member, "b"));
 
-        assertThat(fatalError).succeedsWithin(60, TimeUnit.SECONDS);
+        assertThat(fatalError).succeedsWithin(60, SECONDS);
         for (var put : puts) {
-            assertThat(put)
-                    .failsWithin(60, TimeUnit.SECONDS)
-                    .withThrowableThat()
-                    .withMessageContaining("STOPPED");
+            assertThat(put).failsWithin(60, SECONDS).withThrowableThat().withMessageContaining("STOPPED");
         }
         assertThatThrownBy(() -> get(member, "a")).hasMessageContaining("STOPPED");
         member.close();
@@ -277,7 +265,7 @@ class MemberRuntimeTest {
         var clustering = Clustering.DEFAULTS.withChecks(true, 0);
         try (var log = new LogLines("etcdserver")) {
             try (var member = start(disk, Path.of("/data"), PeerClient.NONE, clustering)) {
-                put(member, "key").get(60, TimeUnit.SECONDS);
+                put(member, "key").get(60, SECONDS);
             }
             assertThat(log.lines).noneMatch(line -> line.contains("corruption"));
             start(disk, Path.of("/data"), PeerClient.NONE, clustering).close();
@@ -295,7 +283,7 @@ class MemberRuntimeTest {
         try (var log = new LogLines("etcdserver");
                 var member = start(new FakeDisk(1), Path.of("/data"), PeerClient.NONE, clustering)) {
             assertThat(log.lines).contains("enabled corruption checking with 20ms interval");
-            put(member, "key").get(60, TimeUnit.SECONDS);
+            put(member, "key").get(60, SECONDS);
             Await.await(
                     "two rounds",
                     Duration.ofSeconds(30),

@@ -1,5 +1,7 @@
 package dev.cetera.peer.client;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -40,7 +42,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -76,12 +77,12 @@ class HttpPeerClientTest {
     }
 
     private static <T> T get(CompletableFuture<T> future) throws Exception {
-        return future.get(10, TimeUnit.SECONDS);
+        return future.get(10, SECONDS);
     }
 
     private static PeerException failure(CompletableFuture<?> future) throws Exception {
         try {
-            future.get(10, TimeUnit.SECONDS);
+            future.get(10, SECONDS);
         } catch (ExecutionException e) {
             assertThat(e.getCause()).isInstanceOf(PeerException.class);
             return (PeerException) Objects.requireNonNull(e.getCause());
@@ -212,7 +213,7 @@ class HttpPeerClientTest {
         var fakeServer = startFakeServer(head -> head.startsWith("POST /first") ? ok("") : "");
         var url = Objects.requireNonNull(PeerUrl.parse(fakeServer.url));
         var loop = eventLoops.peerLoops().next();
-        long nanos = TimeUnit.SECONDS.toNanos(30);
+        long nanos = SECONDS.toNanos(30);
         var dialer = new Dialer(eventLoops, ClientTls.withoutFiles(), nanos, InetAddress::getAllByName, Runnable::run);
         var http = new PeerHttpClient(dialer, loop, nanos);
         closeables.add(http);
@@ -357,12 +358,12 @@ class HttpPeerClientTest {
     @Test
     void requestsToAnUnresponsivePeerTimeOut() throws Exception {
         var silentServer = startFakeServer(_ -> "");
-        var http = new PeerHttpClient(
-                eventLoops, ClientTls.withoutFiles(), TimeUnit.SECONDS.toNanos(2), InetAddress::getAllByName);
+        var http =
+                new PeerHttpClient(eventLoops, ClientTls.withoutFiles(), SECONDS.toNanos(2), InetAddress::getAllByName);
         closeables.add(http);
         var url = silentServer.url;
         var call = new PeerHttpClient.Call(
-                HttpMethod.GET, url, "/version", "", ByteString.EMPTY, 0, 1000, TimeUnit.MILLISECONDS.toNanos(200));
+                HttpMethod.GET, url, "/version", "", ByteString.EMPTY, 0, 1000, MILLISECONDS.toNanos(200));
         var futures = new ArrayList<CompletableFuture<PeerHttpClient.Response>>();
         for (int i = 0; i < 70; i++) {
             futures.add(http.execute(call));
@@ -384,10 +385,7 @@ class HttpPeerClientTest {
     void socketCreationFailureCompletesOnTheEventLoop() throws Exception {
         try (var failingLoops = UnopenableChannel.eventLoops();
                 var http = new PeerHttpClient(
-                        failingLoops,
-                        ClientTls.withoutFiles(),
-                        TimeUnit.SECONDS.toNanos(2),
-                        InetAddress::getAllByName)) {
+                        failingLoops, ClientTls.withoutFiles(), SECONDS.toNanos(2), InetAddress::getAllByName)) {
             var call = new PeerHttpClient.Call(
                     HttpMethod.GET,
                     "http://127.0.0.1:1",
@@ -396,7 +394,7 @@ class HttpPeerClientTest {
                     ByteString.EMPTY,
                     0,
                     1000,
-                    TimeUnit.SECONDS.toNanos(5));
+                    SECONDS.toNanos(5));
             var loop = failingLoops.peerLoops().next();
             var onLoop = new CompletableFuture<Boolean>();
             // Sent from the event loop, the request cannot fail before the listener is attached.

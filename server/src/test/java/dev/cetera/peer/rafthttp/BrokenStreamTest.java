@@ -1,6 +1,7 @@
 package dev.cetera.peer.rafthttp;
 
 import static dev.cetera.testkit.Await.await;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.cluster.Member;
@@ -18,7 +19,6 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
@@ -101,9 +101,9 @@ final class BrokenStreamTest {
 
     private static void write(Socket socket, String head, byte[] chunk) throws IOException {
         var out = socket.getOutputStream();
-        out.write((head + Integer.toHexString(chunk.length) + "\r\n").getBytes(StandardCharsets.US_ASCII));
+        out.write((head + Integer.toHexString(chunk.length) + "\r\n").getBytes(US_ASCII));
         out.write(chunk);
-        out.write("\r\n".getBytes(StandardCharsets.US_ASCII));
+        out.write("\r\n".getBytes(US_ASCII));
         out.flush();
     }
 
@@ -152,8 +152,7 @@ final class BrokenStreamTest {
         var responds = new AtomicBoolean(true);
         startFakePeer((socket, request) -> {
             if (responds.get()) {
-                socket.getOutputStream()
-                        .write(OK_RESPONSE_HEAD.getBytes(StandardCharsets.US_ASCII)); // and then nothing
+                socket.getOutputStream().write(OK_RESPONSE_HEAD.getBytes(US_ASCII)); // and then nothing
                 socket.getOutputStream().flush();
             }
         });
@@ -217,7 +216,7 @@ final class BrokenStreamTest {
                                 "Content-Length: 20",
                                 "",
                                 "cluster ID mismatch\n")
-                        .getBytes(StandardCharsets.US_ASCII)));
+                        .getBytes(US_ASCII)));
         await("more attempts", TIMEOUT, () -> streamRequests.get() > 4);
         assertThat(member.raftReceiver.removed).isFalse();
         assertThat(member.peerTransport.activeSince(2)).isEmpty();

@@ -1,6 +1,7 @@
 package dev.cetera.peer.rafthttp;
 
 import static dev.cetera.testkit.Await.await;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -28,7 +29,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -128,10 +128,9 @@ class PeerTlsTest {
         var server = server(RULES);
         var client = newClient(peerCertificate);
 
-        assertThat(client.versions(memberAt(server)).get(20, TimeUnit.SECONDS).server())
-                .isEqualTo("3.3.27");
+        assertThat(client.versions(memberAt(server)).get(20, SECONDS).server()).isEqualTo("3.3.27");
         assertThat(client.members(memberAt(server).peerUrls().getFirst())
-                        .get(20, TimeUnit.SECONDS)
+                        .get(20, SECONDS)
                         .members())
                 .isNotNull();
     }
@@ -145,7 +144,7 @@ class PeerTlsTest {
                 var _ = new BusyThreads(Collections.nCopies(threads, server.eventLoops.handshakeExecutor()))) {
             assertThat(newClient(peerCertificate)
                             .versions(memberAt(server))
-                            .get(20, TimeUnit.SECONDS)
+                            .get(20, SECONDS)
                             .server())
                     .isEqualTo("3.3.27");
         }
@@ -158,7 +157,7 @@ class PeerTlsTest {
 
         assertThatThrownBy(() -> newClient(otherIpCertificate)
                         .members(memberAt(server).peerUrls().getFirst())
-                        .get(20, TimeUnit.SECONDS))
+                        .get(20, SECONDS))
                 .hasMessageContaining("EOF");
     }
 
@@ -168,7 +167,7 @@ class PeerTlsTest {
 
         assertThatThrownBy(() -> newClient(peerCertificate)
                         .members(memberAt(server).peerUrls().getFirst())
-                        .get(20, TimeUnit.SECONDS))
+                        .get(20, SECONDS))
                 .hasMessageContaining("could not get cluster response");
     }
 
@@ -181,7 +180,7 @@ class PeerTlsTest {
         closeables.add(client);
 
         assertThatThrownBy(() ->
-                        client.members(memberAt(server).peerUrls().getFirst()).get(20, TimeUnit.SECONDS))
+                        client.members(memberAt(server).peerUrls().getFirst()).get(20, SECONDS))
                 .hasMessageContaining("x509: certificate signed by unknown authority");
     }
 }

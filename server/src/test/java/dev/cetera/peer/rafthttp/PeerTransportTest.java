@@ -1,6 +1,7 @@
 package dev.cetera.peer.rafthttp;
 
 import static dev.cetera.testkit.Await.await;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.cluster.Member;
@@ -12,7 +13,6 @@ import dev.cetera.raft.Message;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,8 +58,7 @@ final class PeerTransportTest {
     private static Message append(long to, long from, long term, long prev, int count) {
         var entries = new ArrayList<Entry>();
         for (int i = 1; i <= count; i++) {
-            entries.add(new Entry(
-                    term, prev + i, EntryType.NORMAL, ("value " + (prev + i)).getBytes(StandardCharsets.US_ASCII)));
+            entries.add(new Entry(term, prev + i, EntryType.NORMAL, ("value " + (prev + i)).getBytes(US_ASCII)));
         }
         return new Message.Append(to, from, term, prev == 0 ? 0 : term, prev, entries, prev);
     }
@@ -303,7 +302,7 @@ final class PeerTransportTest {
         var request =
                 "GET /raft/stream/" + streamType + "/2 HTTP/1.1\r\nHost: h\r\nX-Etcd-Cluster-ID: 9ae45c0afb30b22d\r\n"
                         + "X-Server-Version: 3.3.27\r\nX-Min-Cluster-Version: 3.0.0\r\nX-Raft-To: 1\r\n\r\n";
-        socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+        socket.getOutputStream().write(request.getBytes(US_ASCII));
     }
 
     @Test

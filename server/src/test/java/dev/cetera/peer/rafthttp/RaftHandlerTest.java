@@ -1,6 +1,10 @@
 package dev.cetera.peer.rafthttp;
 
 import static dev.cetera.testkit.Await.await;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.cluster.Member;
@@ -23,13 +27,11 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -59,8 +61,7 @@ final class RaftHandlerTest {
                 2,
                 eventLoops,
                 0,
-                options -> options.withIdleTimeoutNanos(TimeUnit.SECONDS.toNanos(2))
-                        .withMaxPostBytes(100_000));
+                options -> options.withIdleTimeoutNanos(SECONDS.toNanos(2)).withMaxPostBytes(100_000));
         member.peerTransport.start(member.raftReceiver);
         member.setMembers(member.asMember(), Member.of(1, List.of("http://127.0.0.1:1"), "m1"));
         member.raftReceiver.remove(9);
@@ -80,7 +81,7 @@ final class RaftHandlerTest {
     }
 
     private static void write(Socket socket, String text) throws IOException {
-        socket.getOutputStream().write(text.getBytes(StandardCharsets.ISO_8859_1));
+        socket.getOutputStream().write(text.getBytes(ISO_8859_1));
         socket.getOutputStream().flush();
     }
 
@@ -88,21 +89,21 @@ final class RaftHandlerTest {
     private static String readResponse(Socket socket, boolean withBody) throws IOException {
         var head = new ByteArrayOutputStream();
         var in = socket.getInputStream();
-        while (!head.toString(StandardCharsets.ISO_8859_1).endsWith("\r\n\r\n")) {
+        while (!head.toString(ISO_8859_1).endsWith("\r\n\r\n")) {
             int next = in.read();
             if (next < 0) {
-                return head.toString(StandardCharsets.ISO_8859_1) + "EOF";
+                return head.toString(ISO_8859_1) + "EOF";
             }
             head.write(next);
         }
-        var text = head.toString(StandardCharsets.ISO_8859_1);
+        var text = head.toString(ISO_8859_1);
         int length = 0;
         for (var line : text.lines().toList()) {
             if (line.toLowerCase(Locale.ROOT).startsWith("content-length:")) {
                 length = Integer.parseInt(line.substring(15).strip());
             }
         }
-        return withBody ? text + new String(in.readNBytes(length), StandardCharsets.ISO_8859_1) : text;
+        return withBody ? text + new String(in.readNBytes(length), ISO_8859_1) : text;
     }
 
     private String sendRequest(String request) throws IOException {
@@ -196,7 +197,7 @@ final class RaftHandlerTest {
     private static String postRequest(byte[] body) {
         return "POST /raft HTTP/1.1\r\nHost: h\r\n" + VALID_HEADERS
                 + "Content-Type: application/protobuf\r\nContent-Length: " + body.length + "\r\n\r\n"
-                + new String(body, StandardCharsets.ISO_8859_1);
+                + new String(body, ISO_8859_1);
     }
 
     private String sendRequest(byte[] body) throws IOException {
@@ -208,7 +209,7 @@ final class RaftHandlerTest {
         assertThat(sendRequest(MessageCodec.encode(new Message.AppendAccepted(2, 1, 3, 4))))
                 .startsWith("HTTP/1.1 204");
         assertThat(member.raftReceiver.received).containsExactly(new Message.AppendAccepted(2, 1, 3, 4));
-        assertThat(sendRequest("garbage".getBytes(StandardCharsets.US_ASCII)))
+        assertThat(sendRequest("garbage".getBytes(US_ASCII)))
                 .startsWith("HTTP/1.1 400 ")
                 .endsWith("\r\n\r\nerror unmarshaling raft message\n");
         for (var invalidMessage : List.of(
@@ -270,8 +271,7 @@ final class RaftHandlerTest {
 
     @Test
     void slowWriteTimesOutOnlyWithoutProgress() {
-        var channel =
-                new SlowChannel(new RaftHandler(new HandlerContext(member.peerTransport), TimeUnit.MINUTES.toNanos(1)));
+        var channel = new SlowChannel(new RaftHandler(new HandlerContext(member.peerTransport), MINUTES.toNanos(1)));
         var _ = channel.writeAndFlush(Unpooled.wrappedBuffer(new byte[100]));
         channel.acceptBytes(10);
         channel.pipeline().fireUserEventTriggered(IdleStateEvent.FIRST_WRITER_IDLE_STATE_EVENT);
@@ -296,8 +296,7 @@ final class RaftHandlerTest {
                     .containsIgnoringCase("x-server-version: 3.3.27\r\n")
                     .containsIgnoringCase("x-etcd-cluster-id: 9ae45c0afb30b22d\r\n");
             for (int i = 0; i < 5; i++) { // longer than the idle timeout
-                assertThat(socket.getInputStream().readNBytes(6))
-                        .containsExactly("1\r\n\0\r\n".getBytes(StandardCharsets.US_ASCII));
+                assertThat(socket.getInputStream().readNBytes(6)).containsExactly("1\r\n\0\r\n".getBytes(US_ASCII));
             }
         }
     }
@@ -315,17 +314,15 @@ final class RaftHandlerTest {
             byte[] message = MessageCodec.encode(new Message.TimeoutNow(1, 2, 5));
             var length = Integer.toHexString(message.length + 8);
             byte[] chunk = second.getInputStream().readNBytes(length.length() + 2 + 8 + message.length);
-            assertThat(new String(chunk, StandardCharsets.ISO_8859_1))
-                    .isEqualTo(length + "\r\n\0\0\0\0\0\0\0" + (char) message.length
-                            + new String(message, StandardCharsets.ISO_8859_1));
+            assertThat(new String(chunk, ISO_8859_1))
+                    .isEqualTo(length + "\r\n\0\0\0\0\0\0\0" + (char) message.length + new String(message, ISO_8859_1));
         }
     }
 
     // Snapshots
 
     private static Snapshot snapshot() {
-        return new Snapshot(
-                new SnapshotMeta(7, 3, ConfState.of(List.of(1L, 2L))), "{}".getBytes(StandardCharsets.US_ASCII));
+        return new Snapshot(new SnapshotMeta(7, 3, ConfState.of(List.of(1L, 2L))), "{}".getBytes(US_ASCII));
     }
 
     private static byte[] snapshotBody(Message message, byte[] bytes) {
@@ -343,8 +340,7 @@ final class RaftHandlerTest {
         for (int offset = 0; offset < body.length; offset += 1000) {
             int length = Math.min(1000, body.length - offset);
             text.append(Integer.toHexString(length)).append("\r\n");
-            text.append(new String(body, offset, length, StandardCharsets.ISO_8859_1))
-                    .append("\r\n");
+            text.append(new String(body, offset, length, ISO_8859_1)).append("\r\n");
         }
         return isComplete ? text.append("0\r\n\r\n").toString() : text.toString();
     }
@@ -403,8 +399,8 @@ final class RaftHandlerTest {
         var context = new HandlerContext(member.peerTransport);
         int maxBytes = (int) HandlerContext.MAX_POSTED_BYTES;
         byte[] body = snapshotBody(new Message.InstallSnapshot(2, 1, 5, snapshot()), new byte[0]);
-        var partialRequest = Unpooled.copiedBuffer(
-                chunkedSnapshotRequest(Arrays.copyOf(body, body.length - 1), false), StandardCharsets.ISO_8859_1);
+        var partialRequest =
+                Unpooled.copiedBuffer(chunkedSnapshotRequest(Arrays.copyOf(body, body.length - 1), false), ISO_8859_1);
         var first = connection(context);
         first.writeInbound(partialRequest.copy());
         assertThat(context.tryReserve(maxBytes)).isFalse();
@@ -413,7 +409,7 @@ final class RaftHandlerTest {
         var second = connection(context);
         second.writeInbound(partialRequest);
         ByteBuf response = second.readOutbound();
-        assertThat(response.toString(StandardCharsets.ISO_8859_1)).startsWith("HTTP/1.1 400 ");
+        assertThat(response.toString(ISO_8859_1)).startsWith("HTTP/1.1 400 ");
         response.release();
         second.finishAndReleaseAll();
         context.release(maxBytes);
@@ -423,7 +419,7 @@ final class RaftHandlerTest {
     }
 
     private static EmbeddedChannel connection(HandlerContext context) {
-        return new EmbeddedChannel(new HttpServerCodec(), new RaftHandler(context, TimeUnit.MINUTES.toNanos(1)));
+        return new EmbeddedChannel(new HttpServerCodec(), new RaftHandler(context, MINUTES.toNanos(1)));
     }
 
     @Test
@@ -432,7 +428,7 @@ final class RaftHandlerTest {
         member.raftReceiver.diskReady = diskReady;
         var install = new Message.InstallSnapshot(2, 1, 5, snapshot());
         byte[] body = snapshotBody(install, new byte[40 << 20]);
-        byte[] request = chunkedSnapshotRequest(body, true).getBytes(StandardCharsets.ISO_8859_1);
+        byte[] request = chunkedSnapshotRequest(body, true).getBytes(ISO_8859_1);
         try (var socket = connect()) {
             var sender = Thread.ofPlatform().daemon().start(() -> {
                 try {

@@ -1,5 +1,7 @@
 package dev.cetera.peer.rafthttp;
 
+import static io.netty.handler.codec.http.HttpVersion.HTTP_1_1;
+
 import dev.cetera.cluster.Member;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
@@ -17,7 +19,6 @@ import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpServerCodec;
-import io.netty.handler.codec.http.HttpVersion;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -127,9 +128,7 @@ final class TestMember implements AutoCloseable {
         protected void channelRead0(ChannelHandlerContext ctx, FullHttpRequest request) {
             var text = "other " + request.uri() + " " + request.content().readableBytes() + "\n";
             var response = new DefaultFullHttpResponse(
-                    HttpVersion.HTTP_1_1,
-                    HttpResponseStatus.OK,
-                    Unpooled.wrappedBuffer(text.getBytes(StandardCharsets.US_ASCII)));
+                    HTTP_1_1, HttpResponseStatus.OK, Unpooled.wrappedBuffer(text.getBytes(StandardCharsets.US_ASCII)));
             response.headers().set("content-length", text.length());
             var _ = ctx.writeAndFlush(response);
         }

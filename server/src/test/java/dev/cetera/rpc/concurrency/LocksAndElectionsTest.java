@@ -1,5 +1,7 @@
 package dev.cetera.rpc.concurrency;
 
+import static dev.cetera.rpc.GrpcRequests.lockRequest;
+import static dev.cetera.rpc.GrpcRequests.timeToLiveWithKeysRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -8,7 +10,6 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
-import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.api.etcdserverpb.WatchRequest;
@@ -22,7 +23,6 @@ import dev.cetera.api.v3electionpb.LeaderResponse;
 import dev.cetera.api.v3electionpb.ProclaimRequest;
 import dev.cetera.api.v3electionpb.ResignRequest;
 import dev.cetera.api.v3lockpb.LockGrpc;
-import dev.cetera.api.v3lockpb.LockRequest;
 import dev.cetera.api.v3lockpb.LockResponse;
 import dev.cetera.api.v3lockpb.UnlockRequest;
 import dev.cetera.embed.RunningMember;
@@ -69,11 +69,7 @@ final class LocksAndElectionsTest {
     }
 
     private static ListenableFuture<LockResponse> lock(String name, long lease) {
-        return LockGrpc.newFutureStub(member.channel())
-                .lock(LockRequest.newBuilder()
-                        .setName(bytes(name))
-                        .setLease(lease)
-                        .build());
+        return LockGrpc.newFutureStub(member.channel()).lock(lockRequest(bytes(name), lease));
     }
 
     private static void unlock(ByteString key) {
@@ -193,11 +189,7 @@ final class LocksAndElectionsTest {
         var held = awaitResult(lock("own", 0));
         var name = held.getKey().toStringUtf8();
         long lease = Long.parseLong(name.substring("own/".length()), 16);
-        var timeToLive = LeaseGrpc.newBlockingStub(member.channel())
-                .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
-                        .setID(lease)
-                        .setKeys(true)
-                        .build());
+        var timeToLive = LeaseGrpc.newBlockingStub(member.channel()).leaseTimeToLive(timeToLiveWithKeysRequest(lease));
         assertThat(timeToLive.getGrantedTTL()).isEqualTo(60);
         assertThat(timeToLive.getKeysList()).containsExactly(held.getKey());
     }

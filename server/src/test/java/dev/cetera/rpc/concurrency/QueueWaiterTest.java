@@ -1,5 +1,6 @@
 package dev.cetera.rpc.concurrency;
 
+import static dev.cetera.rpc.GrpcRequests.lockRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -23,10 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the lock service against a KV service whose responses the test sends, so nothing blocks.
 final class QueueWaiterTest {
-    private static final LockRequest REQUEST = LockRequest.newBuilder()
-            .setName(ByteString.copyFromUtf8("m"))
-            .setLease(7)
-            .build();
+    private static final LockRequest REQUEST = lockRequest(ByteString.copyFromUtf8("m"), 7);
 
     /// The transactions that await a response.
     private final Queue<PendingTxn> pendingTxns = new ArrayDeque<>();

@@ -1,6 +1,7 @@
 package dev.cetera.rpc.interceptor;
 
 import static dev.cetera.testkit.Await.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.Refusal;
@@ -17,7 +18,6 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -33,7 +33,7 @@ final class AuthInterceptorTest {
         private volatile boolean closed;
 
         CloseCheckingStream(String text) {
-            super(text.getBytes(StandardCharsets.UTF_8));
+            super(text.getBytes(UTF_8));
         }
 
         @Override
@@ -92,8 +92,7 @@ final class AuthInterceptorTest {
             return new ServerCall.Listener<InputStream>() {
                 @Override
                 public void onMessage(InputStream message) {
-                    receivedText.complete(
-                            new String(((CloseCheckingStream) message).readAllBytes(), StandardCharsets.UTF_8));
+                    receivedText.complete(new String(((CloseCheckingStream) message).readAllBytes(), UTF_8));
                 }
             };
         };

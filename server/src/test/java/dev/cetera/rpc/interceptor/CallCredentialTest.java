@@ -1,5 +1,6 @@
 package dev.cetera.rpc.interceptor;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.tls.TestCa;
@@ -16,7 +17,6 @@ import java.nio.file.Path;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
-import java.util.Objects;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -77,8 +77,7 @@ class CallCredentialTest {
 
     /// Its subject is `CN=root`.
     private static Certificate rootCertificate() throws IOException, CertificateException {
-        try (var pem =
-                Objects.requireNonNull(CallCredentialTest.class.getResourceAsStream("/token/root-certificate.pem"))) {
+        try (var pem = requireNonNull(CallCredentialTest.class.getResourceAsStream("/token/root-certificate.pem"))) {
             return CertificateFactory.getInstance("X.509").generateCertificate(pem);
         }
     }

@@ -1,6 +1,10 @@
 package dev.cetera.rpc.service;
 
+import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
+import static dev.cetera.rpc.GrpcRequests.putRequest;
+import static dev.cetera.rpc.GrpcRequests.rangeOp;
 import static dev.cetera.testkit.Await.await;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -30,7 +34,6 @@ import java.io.ByteArrayInputStream;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
@@ -60,7 +63,7 @@ final class KvServiceTest {
     }
 
     private static PutRequest put(String key) {
-        return PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes("v")).build();
+        return putRequest(bytes(key), bytes("v"));
     }
 
     private static RequestOp putOp(String key) {
@@ -74,15 +77,12 @@ final class KvServiceTest {
     }
 
     private static RequestOp getOp(String key) {
-        return RequestOp.newBuilder()
-                .setRequestRange(RangeRequest.newBuilder().setKey(bytes(key)))
-                .build();
+        return rangeOp(RangeRequest.newBuilder().setKey(bytes(key)));
     }
 
     private static RequestOp deleteOp(String key, String end) {
         return RequestOp.newBuilder()
-                .setRequestDeleteRange(
-                        DeleteRangeRequest.newBuilder().setKey(bytes(key)).setRangeEnd(bytes(end)))
+                .setRequestDeleteRange(deleteRangeRequest(bytes(key), bytes(end)))
                 .build();
     }
 
@@ -451,8 +451,7 @@ final class KvServiceTest {
         kv.put(put("a")); // connects
         server.node.unresponsive = true;
         var request = RangeRequest.newBuilder().setKey(bytes("a")).build();
-        var status = errorStatus(
-                () -> kv.withDeadlineAfter(500, TimeUnit.MILLISECONDS).range(request));
+        var status = errorStatus(() -> kv.withDeadlineAfter(500, MILLISECONDS).range(request));
         assertThat(status.getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
         await(
                 "the member has noticed",

@@ -1,5 +1,6 @@
 package dev.cetera.rpc.service;
 
+import static dev.cetera.rpc.GrpcRequests.rangeRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -36,8 +37,7 @@ import org.junit.jupiter.api.Test;
 
 class RangeStreamTest {
     private static final ByteString ZERO_KEY = ByteString.copyFrom(new byte[1]);
-    private static final RangeRequest ALL_KEYS_REQUEST =
-            RangeRequest.newBuilder().setKey(ZERO_KEY).setRangeEnd(ZERO_KEY).build();
+    private static final RangeRequest ALL_KEYS_REQUEST = rangeRequest(ZERO_KEY, ZERO_KEY);
 
     private TestServer server;
 

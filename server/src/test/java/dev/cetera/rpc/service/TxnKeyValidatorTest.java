@@ -1,5 +1,6 @@
 package dev.cetera.rpc.service;
 
+import static dev.cetera.rpc.GrpcRequests.putOp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 
@@ -33,8 +34,7 @@ final class TxnKeyValidatorTest {
         assertThat(key(1).hashCode()).isEqualTo(key(7 * 8 + 3).hashCode());
         var inner = TxnRequest.newBuilder();
         for (int i = 0; i < 1 << (3 * BLOCKS); i++) {
-            inner.addSuccess(
-                    RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(key(i))));
+            inner.addSuccess(putOp(PutRequest.newBuilder().setKey(key(i))));
         }
         var request = TxnRequest.newBuilder()
                 .addSuccess(nested(TxnRequest.newBuilder().addSuccess(nested(inner))))

@@ -1,8 +1,8 @@
 package dev.cetera.rpc.watch;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.api.etcdserverpb.WatchProgressRequest;
@@ -104,9 +104,8 @@ final class WatchSenderTest {
         try (var member = WatchTestServer.start()) {
             var dispatcher = newDispatcher(member);
             var watch = begin(dispatcher);
-            var create = WatchCreateRequest.newBuilder()
-                    .setKey(ByteString.copyFromUtf8("k"))
-                    .setStartRevision(2);
+            var create =
+                    WatchCreateRequest.newBuilder().setKey(copyFromUtf8("k")).setStartRevision(2);
             var request = WatchRequest.newBuilder().setCreateRequest(create).build();
             watch.onMessage(new ByteArrayInputStream(request.toByteArray()));
             dispatcher.publish(history.put("k", "v"));
@@ -165,7 +164,7 @@ final class WatchSenderTest {
         }
 
         void watch(String key) throws IOException {
-            var create = WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key));
+            var create = WatchCreateRequest.newBuilder().setKey(copyFromUtf8(key));
             call.sendMessage(WatchRequest.newBuilder().setCreateRequest(create).build());
             receiveOne();
         }

@@ -1,8 +1,8 @@
 package dev.cetera.rpc.watch;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
@@ -23,11 +23,11 @@ import org.junit.jupiter.api.Test;
 /// The watch service as a client sees it, over a socket.
 class WatchServiceTest {
     private static WatchCreateRequest.Builder key(String key) {
-        return WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key));
+        return WatchCreateRequest.newBuilder().setKey(copyFromUtf8(key));
     }
 
     private static WatchCreateRequest.Builder range(String key, String end) {
-        return key(key).setRangeEnd(ByteString.copyFromUtf8(end));
+        return key(key).setRangeEnd(copyFromUtf8(end));
     }
 
     private static ResponseHeader header(long revision) {
@@ -53,20 +53,18 @@ class WatchServiceTest {
 
     private static KeyValue kv(String key, long create, long mod, long version, String value) {
         return KeyValue.newBuilder()
-                .setKey(ByteString.copyFromUtf8(key))
+                .setKey(copyFromUtf8(key))
                 .setCreateRevision(create)
                 .setModRevision(mod)
                 .setVersion(version)
-                .setValue(ByteString.copyFromUtf8(value))
+                .setValue(copyFromUtf8(value))
                 .build();
     }
 
     private static Event deletion(String key, long mod) {
         return Event.newBuilder()
                 .setType(Event.EventType.DELETE)
-                .setKv(KeyValue.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .setModRevision(mod))
+                .setKv(KeyValue.newBuilder().setKey(copyFromUtf8(key)).setModRevision(mod))
                 .build();
     }
 
@@ -476,7 +474,7 @@ class WatchServiceTest {
         try (var server = WatchTestServer.start()) {
             var client = server.open();
             var garbage = UnknownFieldSet.Field.newBuilder()
-                    .addLengthDelimited(ByteString.copyFromUtf8("no message"))
+                    .addLengthDelimited(copyFromUtf8("no message"))
                     .build();
             client.send(WatchRequest.newBuilder()
                     .setUnknownFields(UnknownFieldSet.newBuilder()

@@ -1,9 +1,9 @@
 package dev.cetera.rpc.watch;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.watch.WatchCounters;
 import io.grpc.Metadata;
@@ -24,9 +24,7 @@ class WatchStallTest {
     private static final int LARGE_KEYS = 400;
 
     private static WatchCreateRequest.Builder watchAllKeys() {
-        return WatchCreateRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("\0"))
-                .setRangeEnd(ByteString.copyFromUtf8("\0"));
+        return WatchCreateRequest.newBuilder().setKey(copyFromUtf8("\0")).setRangeEnd(copyFromUtf8("\0"));
     }
 
     @Test

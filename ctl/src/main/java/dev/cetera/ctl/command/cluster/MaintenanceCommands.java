@@ -1,6 +1,7 @@
 package dev.cetera.ctl.command.cluster;
 
 import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.cetera.api.etcdserverpb.AlarmResponse;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
@@ -36,9 +37,7 @@ public final class MaintenanceCommands {
     private static AlarmResponse activeAlarms(Session session) throws CommandException, IOException {
         return session.callIdempotent(
                 MaintenanceGrpc.getAlarmMethod(),
-                AlarmRequest.newBuilder()
-                        .setAction(AlarmRequest.AlarmAction.GET)
-                        .build());
+                AlarmRequest.newBuilder().setAction(AlarmAction.GET).build());
     }
 
     private static void disarm(Session session) throws CommandException, IOException {
@@ -46,7 +45,7 @@ public final class MaintenanceCommands {
         var disarmed = AlarmResponse.newBuilder();
         for (var alarm : activeAlarms(session).getAlarmsList()) {
             var request = AlarmRequest.newBuilder()
-                    .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+                    .setAction(AlarmAction.DEACTIVATE)
                     .setMemberID(alarm.getMemberID())
                     .setAlarm(alarm.getAlarm())
                     .build();

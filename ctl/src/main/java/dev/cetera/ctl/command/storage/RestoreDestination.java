@@ -1,5 +1,7 @@
 package dev.cetera.ctl.command.storage;
 
+import static dev.cetera.golang.GoStrconv.quote;
+
 import dev.cetera.cluster.BadClusterException;
 import dev.cetera.cluster.InitialCluster;
 import dev.cetera.cluster.Member;
@@ -10,7 +12,6 @@ import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.snapshot.Restore;
 import dev.cetera.ctl.snapshot.RestoreDirectories;
 import dev.cetera.disk.Disk;
-import dev.cetera.golang.GoStrconv;
 import dev.cetera.version.Feature;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -42,12 +43,10 @@ record RestoreDestination(Session session, Path dataDirectory, Path walDirectory
                 : Path.of(flags.text("wal-dir"));
         if (!RestoreDirectories.isAbsentOrEmpty(dataDir)) {
             var problem = session.has(Feature.CTL_NOT_EMPTY_ERROR) ? " not empty or could not be read" : " exists";
-            throw new CommandException(
-                    ExitCode.INVALID_INPUT, "data-dir " + GoStrconv.quote(dataDir.toString()) + problem);
+            throw new CommandException(ExitCode.INVALID_INPUT, "data-dir " + quote(dataDir.toString()) + problem);
         }
         if (!RestoreDirectories.isAbsentOrEmpty(wal)) {
-            throw new CommandException(
-                    ExitCode.INVALID_INPUT, "wal-dir " + GoStrconv.quote(wal.toString()) + " exists");
+            throw new CommandException(ExitCode.INVALID_INPUT, "wal-dir " + quote(wal.toString()) + " exists");
         }
         return new RestoreDestination(session, dataDir, wal);
     }
@@ -77,7 +76,7 @@ record RestoreDestination(Session session, Path dataDirectory, Path walDirectory
                 .findFirst()
                 .map(Member::id)
                 .orElseThrow(() -> CommandException.badArguments(
-                        "couldn't find local name " + GoStrconv.quote(name) + " in the initial cluster configuration"));
+                        "couldn't find local name " + quote(name) + " in the initial cluster configuration"));
     }
 
     private static InitialCluster.Resolved bootstrap(Session session, String tokenSuffix) throws CommandException {

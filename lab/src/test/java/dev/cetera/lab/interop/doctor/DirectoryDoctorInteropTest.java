@@ -1,11 +1,11 @@
 package dev.cetera.lab.interop.doctor;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static dev.cetera.lab.interop.Ceteractl.doctorOnDataDirs;
 import static dev.cetera.lab.interop.doctor.LiveDoctorInteropTest.FAST_START;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
@@ -121,8 +121,7 @@ class DirectoryDoctorInteropTest {
         var ctl = Ceteractl.forMember(member);
         ctl.runOk("user add alice:secret");
         ctl.runOk("role add inverted");
-        var permission =
-                Permission.newBuilder().setKey(ByteString.copyFromUtf8("b")).setRangeEnd(ByteString.copyFromUtf8("a"));
+        var permission = Permission.newBuilder().setKey(copyFromUtf8("b")).setRangeEnd(copyFromUtf8("a"));
         var _ = AuthGrpc.newBlockingStub(cluster.connection(member).channel())
                 .roleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder()
                         .setName("inverted")

@@ -1,7 +1,9 @@
 package dev.cetera.lab.interop.doctor;
 
+import static dev.cetera.lab.cluster.Cluster.WAIT_TIMEOUT;
 import static dev.cetera.lab.interop.Ceteractl.doctorOnDataDirs;
 import static dev.cetera.lab.interop.doctor.LiveDoctorInteropTest.FAST_START;
+import static dev.cetera.testkit.Await.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,12 +14,10 @@ import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.ctl.doctor.Finding;
-import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
 import dev.cetera.lab.interop.Ceteractl;
-import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -126,9 +126,9 @@ class KeyIndexInteropTest {
         long logOffset = member.logLength();
         member.launch(cetera, FAST_START);
         // The stale state is deleted before this line is logged.
-        Await.await(
+        await(
                 "the rebuild has saved its progress",
-                Cluster.WAIT_TIMEOUT,
+                WAIT_TIMEOUT,
                 () -> member.logFrom(logOffset).contains(REBUILD) && Files.exists(rebuildState()));
     }
 
@@ -222,17 +222,14 @@ class KeyIndexInteropTest {
     /// Writes keys, and waits until some are in index files.
     private void fill() {
         fill(TXNS);
-        Await.await(
-                "the index has a file",
-                Cluster.WAIT_TIMEOUT,
-                () -> !indexFiles().isEmpty());
+        await("the index has a file", WAIT_TIMEOUT, () -> !indexFiles().isEmpty());
     }
 
     /// Writes keys, every tenth with the lease.
     private void fill(int txns) {
         try (var connection = new RawConnection(member)) {
             var grant = LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(3600);
-            var _ = connection.lease(Cluster.WAIT_TIMEOUT).leaseGrant(grant.build());
+            var _ = connection.lease(WAIT_TIMEOUT).leaseGrant(grant.build());
             for (int i = 0; i < txns; i++) {
                 var txn = TxnRequest.newBuilder();
                 for (int number = i * TXN_KEYS; number < (i + 1) * TXN_KEYS; number++) {
@@ -242,7 +239,7 @@ class KeyIndexInteropTest {
                             .setLease(number % 10 == 0 ? LEASE : 0);
                     txn.addSuccess(RequestOp.newBuilder().setRequestPut(put));
                 }
-                var _ = connection.kv(Cluster.WAIT_TIMEOUT).txn(txn.build());
+                var _ = connection.kv(WAIT_TIMEOUT).txn(txn.build());
             }
         }
     }
@@ -251,11 +248,10 @@ class KeyIndexInteropTest {
         try (var connection = new RawConnection(member)) {
             var hash = connection.hash();
             var request = LeaseTimeToLiveRequest.newBuilder().setID(LEASE).setKeys(true);
-            var leaseKeys =
-                    connection.lease(Cluster.WAIT_TIMEOUT).leaseTimeToLive(request.build()).getKeysList().stream()
-                            .map(ByteString::toStringUtf8)
-                            .sorted()
-                            .toList();
+            var leaseKeys = connection.lease(WAIT_TIMEOUT).leaseTimeToLive(request.build()).getKeysList().stream()
+                    .map(ByteString::toStringUtf8)
+                    .sorted()
+                    .toList();
             return new Contents(
                     hash.getHash(), hash.getHeader().getRevision(), ctl.runOk("get --from-key a"), leaseKeys);
         }

@@ -1,5 +1,7 @@
 package dev.cetera.lab.interop.doctor;
 
+import static dev.cetera.lab.cluster.Cluster.WAIT_TIMEOUT;
+import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -155,16 +157,11 @@ class LiveDoctorInteropTest {
                 .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                 .setAlarm(AlarmType.CORRUPT)
                 .setMemberID(cluster.idOf(member, member));
-        var _ = cluster.connection(cluster.member(0))
-                .maintenance(Cluster.WAIT_TIMEOUT)
-                .alarm(request.build());
+        var _ = cluster.connection(cluster.member(0)).maintenance(WAIT_TIMEOUT).alarm(request.build());
     }
 
     static PutRequest put(long number) {
-        return PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("key/" + number))
-                .setValue(ByteString.copyFromUtf8("value"))
-                .build();
+        return putRequest(ByteString.copyFromUtf8("key/" + number), ByteString.copyFromUtf8("value"));
     }
 
     @Test
@@ -337,7 +334,7 @@ class LiveDoctorInteropTest {
                 .isOne();
         Await.await(
                 "the downgrade is found",
-                Cluster.WAIT_TIMEOUT,
+                WAIT_TIMEOUT,
                 () -> ctl.doctor("").faults().equals(List.of("WARNING downgrade-enabled")));
     }
 

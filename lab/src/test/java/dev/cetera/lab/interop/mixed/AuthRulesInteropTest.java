@@ -1,9 +1,9 @@
 package dev.cetera.lab.interop.mixed;
 
 import static dev.cetera.lab.interop.mixed.MixedCluster.CETERA;
+import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
@@ -69,9 +69,7 @@ class AuthRulesInteropTest {
             var key = permittedKeys.get(random.nextInt(permittedKeys.size()));
             var end = String.valueOf((char) ('a' + random.nextInt(key.charAt(0) - 'a' + 1)));
             var delete = RequestOp.newBuilder()
-                    .setRequestDeleteRange(DeleteRangeRequest.newBuilder()
-                            .setKey(Session.bytes(key))
-                            .setRangeEnd(Session.bytes(end)));
+                    .setRequestDeleteRange(deleteRangeRequest(Session.bytes(key), Session.bytes(end)));
             var keyPrefix = "~" + user + "/" + i;
             var expected = Session.outcome(() -> goSession.putWith(keyPrefix + "/go", delete));
             assertThat(Session.outcome(() -> ceteraSession.putWith(keyPrefix + "/ours", delete)))

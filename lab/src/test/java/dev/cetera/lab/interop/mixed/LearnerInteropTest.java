@@ -1,11 +1,11 @@
 package dev.cetera.lab.interop.mixed;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static dev.cetera.lab.interop.mixed.MixedCluster.CETERA;
+import static dev.cetera.rpc.GrpcRequests.learnerAddRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
-import dev.cetera.api.etcdserverpb.MemberAddRequest;
 import dev.cetera.api.etcdserverpb.MemberListRequest;
 import dev.cetera.api.etcdserverpb.MemberPromoteRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
@@ -67,9 +67,7 @@ class LearnerInteropTest {
         mixed.restart(learner, program);
         var status = Requests.retry(cluster, () -> cluster.status(learner));
         assertThat(status.getIsLearner()).isTrue();
-        var put = PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("refused"))
-                .build();
+        var put = PutRequest.newBuilder().setKey(copyFromUtf8("refused")).build();
         assertThatThrownBy(
                         () -> cluster.connection(learner).kv(Requests.DEADLINE).put(put))
                 .hasMessageContaining("rpc not supported for learner");
@@ -86,10 +84,7 @@ class LearnerInteropTest {
                         cluster, () -> connection.cluster(Requests.DEADLINE).memberPromote(promote)))
                 .hasMessageContaining("can only promote a learner member which is in sync with leader");
         // Any URL that is not a member's peer URL will do.
-        var add = MemberAddRequest.newBuilder()
-                .addPeerURLs(contact.endpoint())
-                .setIsLearner(true)
-                .build();
+        var add = learnerAddRequest(contact.endpoint());
         assertThatThrownBy(() -> Requests.retry(
                         cluster, () -> connection.cluster(Requests.DEADLINE).memberAdd(add)))
                 .hasMessageContaining("too many learner members in cluster");

@@ -1,11 +1,11 @@
 package dev.cetera.lab.interop.mixed;
 
+import static dev.cetera.rpc.GrpcRequests.timeToLiveWithKeysRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
-import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.lab.cluster.Cluster;
@@ -196,8 +196,7 @@ final class MixedCluster {
     /// Checks the leases and users as `member` serves them.
     void verifyLeasesAndUsers(Member member) {
         leasedKeys.forEach((id, key) -> {
-            var request =
-                    LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(true).build();
+            var request = timeToLiveWithKeysRequest(id);
             var lease = Requests.retry(
                     cluster,
                     () -> cluster.connection(member).lease(Requests.DEADLINE).leaseTimeToLive(request));

@@ -1,9 +1,10 @@
 package dev.cetera.lab.interop.mixed;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static dev.cetera.lab.interop.mixed.MixedCluster.CETERA;
+import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
@@ -120,10 +121,7 @@ class ReplacementInteropTest {
     }
 
     private static PutRequest backlogPut(long number) {
-        return PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("backlog/" + number % 500))
-                .setValue(ByteString.copyFromUtf8("value " + number))
-                .build();
+        return putRequest(copyFromUtf8("backlog/" + number % 500), copyFromUtf8("value " + number));
     }
 
     private static void replace(MixedCluster mixed, Member member, Program nextProgram, Variant variant)

@@ -1,13 +1,14 @@
 package dev.cetera.lab.interop.mixed;
 
+import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;
+import static dev.cetera.rpc.GrpcRequests.userAddRequest;
+
 import com.google.protobuf.ByteString;
 import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.etcdserverpb.AuthEnableRequest;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
-import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
-import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
@@ -65,15 +66,9 @@ record Session(Cluster cluster, Member member, String token) {
 
     /// Adds a user with a role of the same name.
     void addUser(String name) {
-        auth().userAdd(AuthUserAddRequest.newBuilder()
-                .setName(name)
-                .setPassword(PASSWORD)
-                .build());
+        auth().userAdd(userAddRequest(name, PASSWORD));
         auth().roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());
-        auth().userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                .setUser(name)
-                .setRole(name)
-                .build());
+        auth().userGrantRole(grantRoleRequest(name, name));
     }
 
     /// Enables auth with root, and the user `app` for the prefix `/app/`.

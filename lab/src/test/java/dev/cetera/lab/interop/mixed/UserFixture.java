@@ -1,5 +1,8 @@
 package dev.cetera.lab.interop.mixed;
 
+import static dev.cetera.rpc.GrpcRequests.authenticateRequest;
+import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;
+import static dev.cetera.rpc.GrpcRequests.userAddRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,10 +12,7 @@ import dev.cetera.api.etcdserverpb.AuthEnableRequest;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
-import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
-import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cetera.api.etcdserverpb.AuthUserListRequest;
-import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
@@ -42,13 +42,7 @@ final class UserFixture {
         var permission =
                 Permission.newBuilder().setPermType(Permission.Type.READWRITE).setKey(homeKey(user));
         Requests.applyOnce(
-                cluster,
-                "user name already exists",
-                () -> auth(member)
-                        .userAdd(AuthUserAddRequest.newBuilder()
-                                .setName(user)
-                                .setPassword(password(user))
-                                .build()));
+                cluster, "user name already exists", () -> auth(member).userAdd(userAddRequest(user, password(user))));
         Requests.applyOnce(
                 cluster,
                 "role name already exists",
@@ -61,13 +55,7 @@ final class UserFixture {
                                 .setName(user)
                                 .setPerm(permission)
                                 .build()));
-        Requests.retry(
-                cluster,
-                () -> auth(member)
-                        .userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                                .setUser(user)
-                                .setRole(user)
-                                .build()));
+        Requests.retry(cluster, () -> auth(member).userGrantRole(grantRoleRequest(user, user)));
         users.add(user);
     }
 
@@ -113,10 +101,7 @@ final class UserFixture {
     }
 
     private String authenticate(Member member, String user, String password) {
-        var request = AuthenticateRequest.newBuilder()
-                .setName(user)
-                .setPassword(password)
-                .build();
+        var request = authenticateRequest(user, password);
         return Requests.retry(cluster, () -> auth(member).authenticate(request)).getToken();
     }
 

@@ -15,7 +15,7 @@ import dev.cetera.testkit.Evidence;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -141,9 +141,7 @@ class VersionGapInteropTest {
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
             var v2Put = HttpRequest.newBuilder(URI.create(cetera.endpoint() + "/v2/keys/key?value=1"))
                     .PUT(HttpRequest.BodyPublishers.noBody());
-            assertThat(http.send(v2Put.build(), HttpResponse.BodyHandlers.ofString())
-                            .body())
-                    .contains("not capable");
+            assertThat(http.send(v2Put.build(), BodyHandlers.ofString()).body()).contains("not capable");
         }
 
         var go = Session.anonymous(cluster, cluster.member(0));

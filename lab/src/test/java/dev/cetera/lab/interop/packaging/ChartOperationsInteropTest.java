@@ -1,5 +1,6 @@
 package dev.cetera.lab.interop.packaging;
 
+import static dev.cetera.testkit.Await.await;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,7 +12,6 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Minio;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.Ceteractl;
-import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
@@ -64,7 +64,7 @@ class ChartOperationsInteropTest {
     @AfterEach
     void uninstall() throws Exception {
         helm("uninstall RELEASE --ignore-not-found").result();
-        Await.await(
+        await(
                 "the end of the members",
                 TIMEOUT,
                 () -> names("pods").stream().noneMatch(pod -> pod.matches(release + "-\\d")));
@@ -147,7 +147,7 @@ class ChartOperationsInteropTest {
         var listCommand = new ArrayList<>(List.of("env"));
         store.environment().forEach((name, value) -> listCommand.add(name + "=" + value));
         listCommand.addAll(List.of("ceteractl", "backup", "list", "--from=" + backup, "--write-out=json"));
-        Await.await("the put in the backup", TIMEOUT, () -> {
+        await("the put in the backup", TIMEOUT, () -> {
             var list = kubelet.exec(pod(0), listCommand);
             return list.exitCode() == 0 && lastRevision(list.result()) >= 2;
         });
@@ -179,7 +179,7 @@ class ChartOperationsInteropTest {
         assertThat(helmError(restore)).contains("the volume claims " + claim(0) + ", " + claim(1) + " exist");
         delete("persistentvolumeclaims/" + claim(0));
         delete("persistentvolumeclaims/" + claim(1));
-        Await.await("no claims", TIMEOUT, () -> names("persistentvolumeclaims").isEmpty());
+        await("no claims", TIMEOUT, () -> names("persistentvolumeclaims").isEmpty());
         helm(restore + " --set=restore.identitySecretName=identity").result();
         assertThat(ctl("get key")).isEqualTo("key\nrecorded");
         delete("secrets/identity");
@@ -190,7 +190,7 @@ class ChartOperationsInteropTest {
         helm(scaleUp).result();
         helm("rollback RELEASE 1" + WAIT_FLAGS).result();
         assertThat(memberIds(2)).isEqualTo(ids);
-        Await.await("the end of the last pod", TIMEOUT, () -> !names("pods").contains(pod(2)));
+        await("the end of the last pod", TIMEOUT, () -> !names("pods").contains(pod(2)));
         assertThat(names("persistentvolumeclaims")).contains(claim(2));
         helm(scaleUp).result();
 
@@ -248,7 +248,7 @@ class ChartOperationsInteropTest {
     }
 
     private void awaitReady(int ordinal) {
-        Await.await(
+        await(
                 pod(ordinal) + " is ready",
                 TIMEOUT,
                 () -> controlPlane
@@ -266,7 +266,7 @@ class ChartOperationsInteropTest {
         var uid = Yaml.text(controlPlane.get(path).orElseThrow(), "metadata.uid");
         delete("persistentvolumeclaims/" + claim(ordinal));
         delete("pods/" + pod(ordinal));
-        Await.await(
+        await(
                 "the end of " + pod(ordinal),
                 TIMEOUT,
                 () -> controlPlane
@@ -300,8 +300,7 @@ class ChartOperationsInteropTest {
         release = name;
         var labels = Map.of("pod-security.kubernetes.io/enforce", "restricted");
         create("/api/v1/namespaces", new Gson().toJson(Map.of("metadata", Map.of("name", name, "labels", labels))));
-        Await.await(
-                "the service account", TIMEOUT, () -> !names("serviceaccounts").isEmpty());
+        await("the service account", TIMEOUT, () -> !names("serviceaccounts").isEmpty());
     }
 
     private void createSecret(String name, Map<String, String> data) throws Exception {
@@ -324,7 +323,7 @@ class ChartOperationsInteropTest {
                     "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
                     CRD_TEMPLATE.replace("PLURAL", kind.getKey()).replace("KIND", kind.getValue()));
         }
-        Await.await(
+        await(
                 "cert-manager's resources",
                 Cluster.WAIT_TIMEOUT,
                 () -> controlPlane

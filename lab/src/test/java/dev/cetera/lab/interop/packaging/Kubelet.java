@@ -1,6 +1,8 @@
 package dev.cetera.lab.interop.packaging;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
 
 import com.google.gson.JsonElement;
 import dev.cetera.lab.cluster.Cluster;
@@ -15,7 +17,6 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -173,11 +174,7 @@ final class Kubelet implements AutoCloseable {
 
     private void log(String message) {
         try {
-            Files.writeString(
-                    directory.resolve("kubelet.log"),
-                    Instant.now() + " " + message + "\n",
-                    StandardOpenOption.CREATE,
-                    StandardOpenOption.APPEND);
+            Files.writeString(directory.resolve("kubelet.log"), Instant.now() + " " + message + "\n", CREATE, APPEND);
         } catch (IOException _) {
             System.err.println(message);
         }

@@ -1,5 +1,7 @@
 package dev.cetera.lab.interop.v2;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -10,7 +12,6 @@ import java.io.InputStreamReader;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
@@ -52,9 +53,7 @@ final class Transcript {
         switch (parts[0]) {
             case "", "#" -> {}
             case "AUTH" -> authorization = arguments;
-            case "USER" ->
-                authorization =
-                        "Basic " + Base64.getEncoder().encodeToString(arguments.getBytes(StandardCharsets.UTF_8));
+            case "USER" -> authorization = "Basic " + Base64.getEncoder().encodeToString(arguments.getBytes(UTF_8));
             case "TYPE" -> contentType = arguments;
             case "MARK" -> markedIndex = index;
             case "OPEN" -> {
@@ -62,7 +61,7 @@ final class Transcript {
                     watch.close();
                 }
                 var response = http.client.send(request("GET", arguments), BodyHandlers.ofInputStream());
-                watch = new BufferedReader(new InputStreamReader(response.body(), StandardCharsets.UTF_8));
+                watch = new BufferedReader(new InputStreamReader(response.body(), UTF_8));
                 record(line, formatHead(response));
             }
             case "NEXT" ->

@@ -1,5 +1,6 @@
 package dev.cetera.lab.interop.v2;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Cluster;
@@ -8,7 +9,6 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Seeds;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -76,9 +76,7 @@ final class V2ResponsesInteropTest {
         try (var in = Objects.requireNonNull(V2ResponsesInteropTest.class.getResourceAsStream("requests.txt"))) {
             var random = new Random(seed);
             var lines = new ArrayList<String>();
-            for (var line : new String(in.readAllBytes(), StandardCharsets.UTF_8)
-                    .lines()
-                    .toList()) {
+            for (var line : new String(in.readAllBytes(), UTF_8).lines().toList()) {
                 if (line.equals("GENERATE")) {
                     for (int i = 0; i < GENERATED_REQUESTS; i++) {
                         lines.add(generate(random));

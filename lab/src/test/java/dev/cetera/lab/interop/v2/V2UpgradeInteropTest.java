@@ -1,10 +1,10 @@
 package dev.cetera.lab.interop.v2;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
@@ -140,8 +140,7 @@ final class V2UpgradeInteropTest {
             put(first, "/v2/keys/large/" + i + "?noValueOnSuccess=true", "value=" + i + LARGE_VALUE);
         }
         // etcd keeps 5,000 entries behind a snapshot.
-        var smallPut =
-                PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
+        var smallPut = PutRequest.newBuilder().setKey(copyFromUtf8("k")).build();
         cluster.connection(first).putAll(5_200, _ -> smallPut);
         cluster.eventually("the log is compacted", () -> first.logFrom(0).contains("compacted raft log at"));
         var expected = first.get(LIST_ALL_PATH).body();

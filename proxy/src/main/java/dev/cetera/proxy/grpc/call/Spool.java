@@ -1,5 +1,10 @@
 package dev.cetera.proxy.grpc.call;
 
+import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import dev.cetera.client.call.MessageSpool;
 import dev.cetera.logs.Log;
 import java.io.IOException;
@@ -7,11 +12,9 @@ import java.lang.ref.Cleaner;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -85,11 +88,7 @@ public final class Spool implements MessageSpool {
             if (BYTES_IN_USE.get() + maxBytes > MAX_BYTES) {
                 throw new IOException("responses use " + BYTES_IN_USE.get() + " of " + MAX_BYTES + " bytes");
             }
-            channel = FileChannel.open(
-                    Files.createTempFile("cetera-proxy-", null),
-                    StandardOpenOption.READ,
-                    StandardOpenOption.WRITE,
-                    StandardOpenOption.DELETE_ON_CLOSE);
+            channel = FileChannel.open(Files.createTempFile("cetera-proxy-", null), READ, WRITE, DELETE_ON_CLOSE);
             reservedBytes = maxBytes;
             BYTES_IN_USE.addAndGet(maxBytes);
         }
@@ -114,8 +113,7 @@ public final class Spool implements MessageSpool {
         public byte[] finish() throws IOException {
             long id = NEXT_ID.incrementAndGet();
             UNCLAIMED.put(id, map());
-            CompletableFuture.delayedExecutor(CLAIM_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                    .execute(() -> UNCLAIMED.remove(id));
+            CompletableFuture.delayedExecutor(CLAIM_TIMEOUT_SECONDS, SECONDS).execute(() -> UNCLAIMED.remove(id));
             return ByteBuffer.allocate(PLACEHOLDER_BYTES).putLong(id).array();
         }
 
