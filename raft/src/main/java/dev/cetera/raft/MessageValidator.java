@@ -43,7 +43,7 @@ final class MessageValidator {
         if (message.to() != self || message.from() == 0) {
             return Reason.MISDIRECTED;
         }
-        if (message.from() == self && !keepsSenderWhenForwarded(message)) {
+        if (message.from() == self && !message.isForwardable()) {
             return Reason.DUPLICATE_MEMBER_ID;
         }
         if (message.term() < 0 || isMalformed(message, self)) {
@@ -61,13 +61,6 @@ final class MessageValidator {
             return Reason.SECOND_LEADER;
         }
         return checkAgainstState(message, term, state, log);
-    }
-
-    /// Returns whether the message keeps its original sender ID when forwarded, and may therefore return to its sender.
-    private static boolean keepsSenderWhenForwarded(Message message) {
-        return message instanceof Message.Propose
-                || message instanceof Message.ReadIndex
-                || message instanceof Message.TransferLeader;
     }
 
     // Internal consistency

@@ -74,10 +74,6 @@ final class ReadOnlyQueue {
         void onConfirmed(long from, byte[] context, long index);
     }
 
-    boolean isEmpty() {
-        return pending.isEmpty();
-    }
-
     void confirm(Membership members, LongUnaryOperator ackedRound, ConfirmedReadListener listener) {
         if (pending.isEmpty()) {
             return;

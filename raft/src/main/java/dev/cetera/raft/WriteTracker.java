@@ -56,10 +56,6 @@ final class WriteTracker {
         return durableIndex;
     }
 
-    long durableCommit() {
-        return durableCommit;
-    }
-
     /// Returns the commit index that is safe to apply and to send to peers. With exactly two voters, a
     /// configuration change is withheld until its commit index is durable. Otherwise the removed voter could learn
     /// of its removal and leave, while the remaining one loses the commit index in a crash and has no quorum to

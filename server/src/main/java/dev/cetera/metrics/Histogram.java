@@ -63,15 +63,6 @@ public final class Histogram {
         sumNanos.add((double) nanos * times);
     }
 
-    /// Returns the number of observations.
-    public long count() {
-        long count = 0;
-        for (var bucket : buckets) {
-            count += bucket.sum();
-        }
-        return count;
-    }
-
     /// Writes `name_bucket`, `name_sum` and `name_count`.
     ///
     /// @param labels the formatted labels with a trailing comma, such as `a="b",`; may be empty

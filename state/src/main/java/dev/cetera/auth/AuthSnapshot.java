@@ -116,16 +116,6 @@ public final class AuthSnapshot {
         return storedUser != null && storedUser.getOptions().getNoPassword();
     }
 
-    @Nullable
-    User user(String name) {
-        return users.get(name);
-    }
-
-    @Nullable
-    Role role(String name) {
-        return roles.get(name);
-    }
-
     /// Returns the user names in byte order.
     List<String> userNames() {
         return sorted(users.keySet());

@@ -22,10 +22,6 @@ final class LeaseExpiryHeap {
     private Lease[] heap = new Lease[16];
     private int size;
 
-    int size() {
-        return size;
-    }
-
     /// Sets the deadline of a lease, and adds it to the heap if it is absent.
     void schedule(Lease lease, long deadlineNanos) {
         lease.deadlineNanos = deadlineNanos;

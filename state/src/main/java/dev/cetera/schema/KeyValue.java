@@ -86,11 +86,6 @@ public final class KeyValue {
         return bytesOf(VALUE);
     }
 
-    /// Compares the keys as unsigned bytes.
-    public int compareKey(KeyValue other) {
-        return compare(other, KEY);
-    }
-
     /// Compares the values as unsigned bytes.
     public int compareValue(KeyValue other) {
         return compare(other, VALUE);

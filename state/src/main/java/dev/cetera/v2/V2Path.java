@@ -41,10 +41,6 @@ record V2Path(List<String> segments) {
         return segments.isEmpty() || (segments.size() == 1 && (segments.contains("0") || segments.contains("1")));
     }
 
-    String name() {
-        return segments.getLast();
-    }
-
     V2Path parent() {
         return new V2Path(segments.subList(0, segments.size() - 1));
     }

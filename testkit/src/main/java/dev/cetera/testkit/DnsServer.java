@@ -37,11 +37,6 @@ public final class DnsServer implements AutoCloseable {
         thread.start();
     }
 
-    /// Returns the JVM option that directs another process to this server.
-    public String jvmOption() {
-        return "-D" + PROPERTY + "=" + url;
-    }
-
     /// Adds a record of priority 0 and weight 0. Names have no final dot.
     public void add(String name, String host, int port) {
         add(name, 0, 0, host, port);

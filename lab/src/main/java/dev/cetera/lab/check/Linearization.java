@@ -79,9 +79,4 @@ public final class Linearization {
     public List<KeyValue> keysAt(long revision) {
         return finalState.keysAt(revision);
     }
-
-    /// Returns the final state.
-    State finalState() {
-        return finalState;
-    }
 }

@@ -13,7 +13,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +34,7 @@ final class Invariants implements LogView.Listener {
 
     private record LogPosition(long index, long term) {}
 
-    private record RecordedEntry(Entry entry, long previousTerm, long firstSeen) {}
+    private record RecordedEntry(Entry entry, long previousTerm) {}
 
     private record Vote(long voter, long term) {}
 
@@ -87,8 +86,6 @@ final class Invariants implements LogView.Listener {
     /// For each member, the time of the last message from each peer.
     private final Map<Long, Map<Long, Long>> lastReceived = new HashMap<>();
 
-    private long newestTerm;
-
     /// The index of the newest configuration change that a leader has sent.
     private long lastConfChangeIndex;
 
@@ -118,17 +115,6 @@ final class Invariants implements LogView.Listener {
 
     int elections() {
         return leaders.size();
-    }
-
-    /// Returns the highest term that ever had a leader.
-    long newestTerm() {
-        return newestTerm;
-    }
-
-    /// Returns the simulation time at which an entry first appeared in a WAL.
-    long firstSeen(Entry entry) {
-        return Objects.requireNonNull(entriesByPosition.get(new LogPosition(entry.index(), entry.term())))
-                .firstSeen();
     }
 
     // Messages
@@ -246,7 +232,7 @@ final class Invariants implements LogView.Listener {
     /// Checks Log Matching: two logs that have an entry with the same index and term are identical up to it.
     @Override
     public void onAppended(Entry entry, long previousTerm) {
-        var content = new RecordedEntry(entry, previousTerm, eventQueue.now());
+        var content = new RecordedEntry(entry, previousTerm);
         var previous = entriesByPosition.putIfAbsent(new LogPosition(entry.index(), entry.term()), content);
         if (previous == null) {
             return;
@@ -256,9 +242,7 @@ final class Invariants implements LogView.Listener {
                 () -> "two logs differ at index " + entry.index() + " and term " + entry.term() + ": " + entry + ", "
                         + previous.entry());
         if (previous.previousTerm() < 0) {
-            entriesByPosition.put(
-                    new LogPosition(entry.index(), entry.term()),
-                    new RecordedEntry(entry, previousTerm, previous.firstSeen()));
+            entriesByPosition.put(new LogPosition(entry.index(), entry.term()), content);
         } else {
             ReferenceLog.check(
                     previousTerm < 0 || previousTerm == previous.previousTerm(),
@@ -443,7 +427,6 @@ final class Invariants implements LogView.Listener {
             return;
         }
         prefix.leaderTerm = status.term();
-        newestTerm = Math.max(newestTerm, status.term());
         trace.add(host.name, "leads term", status.term());
         var otherLeader = leaders.putIfAbsent(status.term(), host.state().memberId());
         ReferenceLog.check(

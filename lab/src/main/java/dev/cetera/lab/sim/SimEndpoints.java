@@ -5,7 +5,6 @@ import dev.cetera.lab.workload.Endpoints;
 import io.grpc.Channel;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
@@ -67,9 +66,5 @@ final class SimEndpoints implements Endpoints {
     /// Returns the number of broken calls.
     int brokenCalls() {
         return channels.values().stream().mapToInt(SimChannel::brokenCalls).sum();
-    }
-
-    List<SimChannel> allChannels() {
-        return List.copyOf(channels.values());
     }
 }

@@ -73,10 +73,6 @@ final class JsonFields {
         return new JsonFields(field(name), "struct field ." + name + " of type struct");
     }
 
-    boolean has(String name) {
-        return !field(name).isJsonNull();
-    }
-
     private JsonElement field(String name) {
         JsonElement match = JsonNull.INSTANCE;
         for (var entry : object.entrySet()) {

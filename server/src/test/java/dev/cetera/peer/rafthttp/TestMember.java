@@ -36,7 +36,6 @@ final class TestMember implements AutoCloseable {
     final PeerTransport peerTransport;
     private final Metrics metrics = new Metrics(Metrics.Detail.BASIC);
     final ConcurrentLinkedQueue<Channel> acceptedChannels = new ConcurrentLinkedQueue<>();
-    private final EventLoops eventLoops;
     private final Channel serverChannel;
     private final String scheme;
 
@@ -55,7 +54,6 @@ final class TestMember implements AutoCloseable {
             Function<Channel, List<ChannelHandler>> leadingHandlers) {
         this.id = id;
         this.scheme = scheme;
-        this.eventLoops = eventLoops;
         this.raftReceiver = new FakeRaftReceiver(id, CLUSTER_ID);
         var handlers = new ChannelInitializer<Channel>() {
             @Override
@@ -117,10 +115,6 @@ final class TestMember implements AutoCloseable {
         serverChannel.close().syncUninterruptibly();
         peerTransport.close();
         acceptedChannels.forEach(channel -> channel.close().syncUninterruptibly());
-    }
-
-    EventLoops eventLoops() {
-        return eventLoops;
     }
 
     private static final class FallbackHandler extends SimpleChannelInboundHandler<FullHttpRequest> {
