@@ -1,5 +1,6 @@
 package dev.cetera.client;
 
+import static dev.cetera.testkit.LoopbackPorts.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -21,13 +22,11 @@ import io.grpc.ForwardingClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -75,9 +74,7 @@ class CallInvokerTest {
     @Test
     void outOfMemoryWhileParsingResponseIsNotRetried() throws IOException {
         var member = member();
-        var channel = NettyChannelBuilder.forAddress("127.0.0.1", member.port())
-                .usePlaintext()
-                .build();
+        var channel = member.newChannel();
         evidence.closing(channel::shutdownNow);
         var range = KVGrpc.getRangeMethod();
         var future = client(member)
@@ -423,9 +420,7 @@ class CallInvokerTest {
     @Test
     void throwingInterceptorFailsUnaryCallButStreamRetries() throws Exception {
         var member = member();
-        var channel = NettyChannelBuilder.forAddress("127.0.0.1", member.port())
-                .usePlaintext()
-                .build();
+        var channel = member.newChannel();
         evidence.closing(channel::shutdownNow);
         var calls = client(member)
                 .invokerFor(
@@ -464,11 +459,5 @@ class CallInvokerTest {
             assertThat(observation.ended()).isNotDone();
         }
         assertThat(member.leaderRequiredMethods).containsExactly("Observe");
-    }
-
-    private static int freePort() throws IOException {
-        try (var socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
-        }
     }
 }

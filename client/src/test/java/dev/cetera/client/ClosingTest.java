@@ -8,7 +8,6 @@ import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
@@ -63,9 +62,7 @@ class ClosingTest {
         var member = evidence.closing(new FakeMember(1));
         member.keepAliveTtl.set(60);
         var client = evidence.closing(Client.connect(member.endpoint()));
-        var channel = NettyChannelBuilder.forAddress("127.0.0.1", member.port())
-                .usePlaintext()
-                .build();
+        var channel = member.newChannel();
         try {
             var watchEnd = new CompletableFuture<EtcdException>();
             Stubs.watch(WatchGrpc.newStub(channel), client)

@@ -35,6 +35,7 @@ import dev.cetera.api.v3electionpb.LeaderResponse;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.InsecureServerCredentials;
+import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
@@ -45,6 +46,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.StreamObserver;
@@ -175,6 +177,13 @@ final class FakeMember implements AutoCloseable {
 
     int port() {
         return server.getPort();
+    }
+
+    /// Opens a plaintext channel to this member. The caller shuts it down.
+    ManagedChannel newChannel() {
+        return NettyChannelBuilder.forAddress("127.0.0.1", port())
+                .usePlaintext()
+                .build();
     }
 
     int callCount(String method) {
@@ -341,7 +350,7 @@ final class FakeMember implements AutoCloseable {
 
         @Override
         public void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> responseObserver) {
-            var unused = blockedRevocations
+            var _ = blockedRevocations
                     .getOrDefault(request.getID(), CompletableFuture.allOf())
                     .thenRun(() -> {
                         responseObserver.onNext(LeaseRevokeResponse.newBuilder()

@@ -15,7 +15,6 @@ import io.grpc.ForwardingClientCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -295,9 +294,7 @@ class LeaseTest {
     void renewalsContinueWhenStreamCloseCallbackIsLost() throws Exception {
         var member = evidence.closing(new FakeMember(1));
         member.nextErrors.add(Status.UNAVAILABLE);
-        var channel = NettyChannelBuilder.forAddress("127.0.0.1", member.port())
-                .usePlaintext()
-                .build();
+        var channel = member.newChannel();
         evidence.closing(channel::shutdownNow);
         var calls = evidence.closing(Client.connect(member.endpoint()))
                 .invokerFor(

@@ -1,5 +1,6 @@
 package dev.cetera.client;
 
+import static dev.cetera.testkit.LoopbackPorts.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -8,9 +9,7 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.testkit.Evidence;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
 import org.junit.jupiter.api.Test;
@@ -91,9 +90,7 @@ class UpgradeGuideClientTest {
         var member = member();
         member.value = ByteString.copyFrom(new byte[4 << 20]);
         var client = evidence.closing(builder(member).maxReceiveBytes(3 << 20).connect());
-        var channel = NettyChannelBuilder.forAddress("127.0.0.1", member.port())
-                .usePlaintext()
-                .build();
+        var channel = member.newChannel();
         try {
             var kv = Stubs.kv(KVGrpc.newFutureStub(channel), client);
             assertThatThrownBy(() -> kv.get("a")).isInstanceOf(LimitException.class);
@@ -158,11 +155,5 @@ class UpgradeGuideClientTest {
                 .isFalse();
         assertThat(EtcdException.isConnectionCanceled(new RefusedException(Refusal.TIMED_OUT)))
                 .isFalse();
-    }
-
-    private static int freePort() throws IOException {
-        try (var socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
-        }
     }
 }

@@ -21,7 +21,6 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -86,9 +85,7 @@ class WatchTest {
 
     @Test
     void outOfMemoryWhileSignalingLosesNoBatch() throws Exception {
-        var channel = NettyChannelBuilder.forAddress("127.0.0.1", member.port())
-                .usePlaintext()
-                .build();
+        var channel = member.newChannel();
         evidence.closing(channel::shutdownNow);
         var failNextSignal = new AtomicBoolean(true);
         var signals = new Semaphore(0);
@@ -124,9 +121,7 @@ class WatchTest {
 
     @Test
     void outOfMemoryWhileParsingResponseBacksOffBeforeResuming() throws Exception {
-        var channel = NettyChannelBuilder.forAddress("127.0.0.1", member.port())
-                .usePlaintext()
-                .build();
+        var channel = member.newChannel();
         evidence.closing(channel::shutdownNow);
         var calls = client.invokerFor(
                 ClientInterceptors.intercept(channel, new SecondResponseOomInterceptor()), CallOptions.DEFAULT);

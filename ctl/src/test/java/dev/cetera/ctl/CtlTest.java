@@ -1,11 +1,10 @@
 package dev.cetera.ctl;
 
 import static dev.cetera.ctl.CommandResult.runCtl;
+import static dev.cetera.testkit.LoopbackPorts.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -92,10 +91,8 @@ class CtlTest {
                 .isEqualTo(runCtl("get", "a", "--endpoints", endpoint, "--command-timeout=100ms"));
     }
 
-    private static String closedEndpoint() throws IOException {
-        try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return "127.0.0.1:" + server.getLocalPort();
-        }
+    private static String closedEndpoint() {
+        return "127.0.0.1:" + freePort();
     }
 
     @Test

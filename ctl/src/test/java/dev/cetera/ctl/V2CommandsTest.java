@@ -1,5 +1,6 @@
 package dev.cetera.ctl;
 
+import static dev.cetera.testkit.LoopbackPorts.freePort;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,7 +9,6 @@ import dev.cetera.testkit.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -62,10 +62,8 @@ class V2CommandsTest {
                 Map.of("ETCDCTL_API", "2", "ETCDCTL_ENDPOINTS", endpoints), line.toArray(String[]::new));
     }
 
-    private static String closedEndpoint() throws IOException {
-        try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return "http://127.0.0.1:" + socket.getLocalPort();
-        }
+    private static String closedEndpoint() {
+        return "http://127.0.0.1:" + freePort();
     }
 
     @Test

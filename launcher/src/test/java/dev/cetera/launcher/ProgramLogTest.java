@@ -1,5 +1,6 @@
 package dev.cetera.launcher;
 
+import static dev.cetera.testkit.LoopbackPorts.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
@@ -12,7 +13,6 @@ import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -104,12 +104,6 @@ final class ProgramLogTest {
                         "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8",
                         "--v2-deprecation is deprecated and scheduled for removal in v3.8",
                         "for flag -v2-deprecation: invalid value");
-    }
-
-    private static int freePort() throws IOException {
-        try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 
     @ParameterizedTest

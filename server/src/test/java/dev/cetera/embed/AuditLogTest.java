@@ -1,7 +1,6 @@
 package dev.cetera.embed;
 
 import static dev.cetera.embed.Requests.asUser;
-import static dev.cetera.embed.Requests.bytes;
 import static dev.cetera.embed.Requests.delete;
 import static dev.cetera.embed.Requests.enableAuth;
 import static dev.cetera.embed.Requests.get;
@@ -10,6 +9,7 @@ import static dev.cetera.embed.Requests.nestedTxn;
 import static dev.cetera.embed.Requests.put;
 import static dev.cetera.embed.Requests.token;
 import static dev.cetera.embed.Requests.withHeader;
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -4,6 +4,7 @@ import static dev.cetera.rpc.GrpcRequests.authenticateRequest;
 import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;
 import static dev.cetera.rpc.GrpcRequests.learnerAddRequest;
 import static dev.cetera.rpc.GrpcRequests.userAddRequest;
+import static dev.cetera.testkit.LoopbackPorts.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -30,8 +31,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -66,10 +65,8 @@ class LearnerTest {
         members.reversed().forEach(RunningMember::close);
     }
 
-    private static String freePeerUrl() throws IOException {
-        try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return "http://127.0.0.1:" + socket.getLocalPort();
-        }
+    private static String freePeerUrl() {
+        return "http://127.0.0.1:" + freePort();
     }
 
     private RunningMember start(String peerUrl, String flag) throws Exception {

@@ -1,13 +1,13 @@
 package dev.cetera.embed;
 
 import static dev.cetera.embed.Requests.asUser;
-import static dev.cetera.embed.Requests.bytes;
 import static dev.cetera.embed.Requests.delete;
 import static dev.cetera.embed.Requests.enableAuth;
 import static dev.cetera.embed.Requests.get;
 import static dev.cetera.embed.Requests.http;
 import static dev.cetera.embed.Requests.nestedTxn;
 import static dev.cetera.embed.Requests.put;
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,11 +1,11 @@
 package dev.cetera.embed;
 
+import static dev.cetera.testkit.LoopbackPorts.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.config.Config;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -19,10 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PublishedLineTest {
     @Test
     void theClientPortAcceptsConnectionsWhenPublicationIsLogged(@TempDir Path dir) throws Exception {
-        int port;
-        try (var freeSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = freeSocket.getLocalPort();
-        }
+        int port = freePort();
         var config = Config.ofFlags(
                 "--name=a",
                 "--data-dir=" + dir,

@@ -1,12 +1,12 @@
 package dev.cetera.embed;
 
 import static dev.cetera.rpc.GrpcRequests.authenticateRequest;
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
 import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;
 import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static dev.cetera.rpc.GrpcRequests.userAddRequest;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.AuthEnableRequest;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
@@ -26,10 +26,6 @@ final class Requests {
     static final String PASSWORD = "the-password";
 
     private Requests() {}
-
-    static ByteString bytes(String text) {
-        return ByteString.copyFromUtf8(text);
-    }
 
     static PutRequest put(String key, String value) {
         return putRequest(bytes(key), bytes(value));

@@ -22,6 +22,10 @@ import dev.cetera.api.v3lockpb.LockRequest;
 public final class GrpcRequests {
     private GrpcRequests() {}
 
+    public static ByteString bytes(String text) {
+        return ByteString.copyFromUtf8(text);
+    }
+
     public static PutRequest putRequest(ByteString key, ByteString value) {
         return PutRequest.newBuilder().setKey(key).setValue(value).build();
     }

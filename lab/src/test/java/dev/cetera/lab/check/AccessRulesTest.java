@@ -1,10 +1,10 @@
 package dev.cetera.lab.check;
 
-import static dev.cetera.lab.check.HistoryBuilder.bytes;
 import static dev.cetera.lab.check.HistoryBuilder.delete;
 import static dev.cetera.lab.check.HistoryBuilder.get;
 import static dev.cetera.lab.check.HistoryBuilder.put;
 import static dev.cetera.rpc.GrpcRequests.authenticateRequest;
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static dev.cetera.rpc.GrpcRequests.changePasswordRequest;
 import static dev.cetera.rpc.GrpcRequests.grantPermissionRequest;
 import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;

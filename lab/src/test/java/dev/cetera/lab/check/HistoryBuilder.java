@@ -1,5 +1,6 @@
 package dev.cetera.lab.check;
 
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
 
 import com.google.protobuf.ByteString;
@@ -36,10 +37,6 @@ final class HistoryBuilder {
     private State state = State.EMPTY;
     private long now;
     private boolean settled;
-
-    static ByteString bytes(String text) {
-        return ByteString.copyFromUtf8(text);
-    }
 
     static PutRequest.Builder put(String key, String value) {
         return PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes(value));

@@ -6,6 +6,7 @@ import static dev.cetera.lab.check.HistoryBuilder.put;
 import static dev.cetera.lab.check.HistoryBuilder.revoke;
 import static dev.cetera.lab.check.HistoryBuilder.watchAll;
 import static dev.cetera.lab.check.RandomHistory.SECOND;
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static dev.cetera.rpc.GrpcRequests.timeToLiveWithKeysRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
@@ -269,10 +270,10 @@ class LeaseRulesTest {
     @Test
     void timeToLiveMustListTheAttachedKeys() {
         addTimeToLive(
-                LeaseTimeToLiveResponse.newBuilder().setTTL(9).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("a")));
+                LeaseTimeToLiveResponse.newBuilder().setTTL(9).setGrantedTTL(10).addKeys(bytes("a")));
         assertValid(STRICT);
         addTimeToLive(
-                LeaseTimeToLiveResponse.newBuilder().setTTL(9).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("b")));
+                LeaseTimeToLiveResponse.newBuilder().setTTL(9).setGrantedTTL(10).addKeys(bytes("b")));
         assertViolation(STRICT);
     }
 
@@ -282,7 +283,7 @@ class LeaseRulesTest {
                 .apply(put("b", "1").setLease(7).build())
                 .apply(put("a", "2").build());
         addTimeToLive(
-                LeaseTimeToLiveResponse.newBuilder().setTTL(9).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("b")));
+                LeaseTimeToLiveResponse.newBuilder().setTTL(9).setGrantedTTL(10).addKeys(bytes("b")));
         assertValid(STRICT);
     }
 
@@ -291,8 +292,8 @@ class LeaseRulesTest {
         addTimeToLive(LeaseTimeToLiveResponse.newBuilder()
                         .setTTL(9)
                         .setGrantedTTL(10)
-                        .addKeys(HistoryBuilder.bytes("a"))
-                        .addKeys(HistoryBuilder.bytes("b")))
+                        .addKeys(bytes("a"))
+                        .addKeys(bytes("b")))
                 .apply(put("b", "1").setLease(7).build());
         assertViolation(STRICT);
     }
@@ -302,7 +303,7 @@ class LeaseRulesTest {
         addTimeToLive(LeaseTimeToLiveResponse.newBuilder()
                 .setTTL(19)
                 .setGrantedTTL(10)
-                .addKeys(HistoryBuilder.bytes("a")));
+                .addKeys(bytes("a")));
         assertViolation(STRICT);
     }
 
@@ -310,17 +311,17 @@ class LeaseRulesTest {
     void tooLowRemainingTtlIsAViolationIfNoMemberLags() {
         historyBuilder.pause(2 * SECOND);
         addTimeToLive(
-                LeaseTimeToLiveResponse.newBuilder().setTTL(7).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("a")));
+                LeaseTimeToLiveResponse.newBuilder().setTTL(7).setGrantedTTL(10).addKeys(bytes("a")));
         assertValid(NO_LAG);
         addTimeToLive(
-                LeaseTimeToLiveResponse.newBuilder().setTTL(3).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("a")));
+                LeaseTimeToLiveResponse.newBuilder().setTTL(3).setGrantedTTL(10).addKeys(bytes("a")));
         assertValid(STRICT);
         assertViolation(NO_LAG);
     }
 
     @Test
     void expiredLeaseWithKeysIsAViolation() {
-        addTimeToLive(LeaseTimeToLiveResponse.newBuilder().setTTL(-1).addKeys(HistoryBuilder.bytes("a")));
+        addTimeToLive(LeaseTimeToLiveResponse.newBuilder().setTTL(-1).addKeys(bytes("a")));
         assertViolation(STRICT);
     }
 

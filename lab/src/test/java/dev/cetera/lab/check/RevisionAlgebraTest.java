@@ -4,6 +4,7 @@ import static dev.cetera.lab.check.HistoryBuilder.get;
 import static dev.cetera.lab.check.HistoryBuilder.progress;
 import static dev.cetera.lab.check.HistoryBuilder.put;
 import static dev.cetera.lab.check.HistoryBuilder.watchAll;
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -106,7 +107,7 @@ class RevisionAlgebraTest {
     @Test
     void twoValuesForOneRevisionAreAViolation() {
         historyBuilder.apply(get("a"));
-        assertViolation(withReadResult(kv -> kv.setValue(HistoryBuilder.bytes("9"))));
+        assertViolation(withReadResult(kv -> kv.setValue(bytes("9"))));
     }
 
     @Test

@@ -8,6 +8,7 @@ import static dev.cetera.lab.check.HistoryBuilder.grant;
 import static dev.cetera.lab.check.HistoryBuilder.put;
 import static dev.cetera.lab.check.HistoryBuilder.revoke;
 import static dev.cetera.lab.check.HistoryBuilder.watchAll;
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -320,9 +321,9 @@ class StrictSerializabilityTest {
         var earlierState = historyBuilder.state();
         var txn = TxnRequest.newBuilder()
                 .addCompare(Compare.newBuilder()
-                        .setKey(HistoryBuilder.bytes("a"))
+                        .setKey(bytes("a"))
                         .setTarget(Compare.CompareTarget.VALUE)
-                        .setValue(HistoryBuilder.bytes("1")))
+                        .setValue(bytes("1")))
                 .addSuccess(RequestOp.newBuilder().setRequestRange(get("a")))
                 .build();
         historyBuilder.apply(put("a", "2").build()).respondAsOf(earlierState, txn);

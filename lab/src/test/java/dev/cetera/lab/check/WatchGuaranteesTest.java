@@ -1,6 +1,5 @@
 package dev.cetera.lab.check;
 
-import static dev.cetera.lab.check.HistoryBuilder.bytes;
 import static dev.cetera.lab.check.HistoryBuilder.compact;
 import static dev.cetera.lab.check.HistoryBuilder.delete;
 import static dev.cetera.lab.check.HistoryBuilder.deleteAll;
@@ -8,6 +7,7 @@ import static dev.cetera.lab.check.HistoryBuilder.get;
 import static dev.cetera.lab.check.HistoryBuilder.progress;
 import static dev.cetera.lab.check.HistoryBuilder.put;
 import static dev.cetera.lab.check.HistoryBuilder.watchAll;
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;

@@ -1,5 +1,6 @@
 package dev.cetera.lab.model;
 
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static dev.cetera.rpc.GrpcRequests.rangeOp;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -35,10 +36,6 @@ class StateTest {
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
     private State state = State.EMPTY;
-
-    private static ByteString bytes(String text) {
-        return ByteString.copyFromUtf8(text);
-    }
 
     private static PutRequest put(String key, String value) {
         return putRequest(bytes(key), bytes(value));

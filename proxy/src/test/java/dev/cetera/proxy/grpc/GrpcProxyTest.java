@@ -1,7 +1,7 @@
 package dev.cetera.proxy.grpc;
 
-import static dev.cetera.proxy.grpc.RunningProxy.bytes;
 import static dev.cetera.proxy.grpc.RunningProxy.put;
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
 import static dev.cetera.rpc.GrpcRequests.lockRequest;
 import static dev.cetera.rpc.GrpcRequests.timeToLiveWithKeysRequest;

@@ -1,10 +1,10 @@
 package dev.cetera.proxy.grpc;
 
-import static dev.cetera.proxy.grpc.RunningProxy.bytes;
 import static dev.cetera.proxy.grpc.RunningProxy.put;
 import static dev.cetera.proxy.grpc.WatchCoalescingTest.key;
 import static dev.cetera.proxy.grpc.WatchCoalescingTest.stream;
 import static dev.cetera.proxy.grpc.WatchCoalescingTest.subscribe;
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
 import static dev.cetera.rpc.GrpcRequests.rangeRequest;
 import static org.assertj.core.api.Assertions.assertThat;

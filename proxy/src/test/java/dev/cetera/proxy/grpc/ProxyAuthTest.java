@@ -2,12 +2,12 @@ package dev.cetera.proxy.grpc;
 
 import static dev.cetera.proxy.grpc.GrpcProxyTest.get;
 import static dev.cetera.proxy.grpc.GrpcProxyTest.range;
-import static dev.cetera.proxy.grpc.RunningProxy.bytes;
 import static dev.cetera.proxy.grpc.RunningProxy.put;
 import static dev.cetera.proxy.grpc.WatchCoalescingTest.key;
 import static dev.cetera.proxy.grpc.WatchCoalescingTest.stream;
 import static dev.cetera.proxy.grpc.WatchCoalescingTest.subscribe;
 import static dev.cetera.rpc.GrpcRequests.authenticateRequest;
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static dev.cetera.rpc.GrpcRequests.changePasswordRequest;
 import static dev.cetera.rpc.GrpcRequests.grantPermissionRequest;
 import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;

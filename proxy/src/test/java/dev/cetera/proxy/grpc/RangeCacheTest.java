@@ -1,6 +1,6 @@
 package dev.cetera.proxy.grpc;
 
-import static dev.cetera.proxy.grpc.RunningProxy.bytes;
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static dev.cetera.rpc.GrpcRequests.rangeRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 

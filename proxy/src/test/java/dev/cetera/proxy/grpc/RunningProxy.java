@@ -1,9 +1,9 @@
 package dev.cetera.proxy.grpc;
 
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.config.CommandLine;
 import dev.cetera.net.EventLoops;
@@ -82,10 +82,6 @@ final class RunningProxy implements AutoCloseable {
                     .findFirst()
                     .orElseThrow();
         }
-    }
-
-    static ByteString bytes(String text) {
-        return ByteString.copyFromUtf8(text);
     }
 
     /// Returns the revision of the put.

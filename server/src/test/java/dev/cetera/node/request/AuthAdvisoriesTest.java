@@ -2,13 +2,13 @@ package dev.cetera.node.request;
 
 import static dev.cetera.node.request.AuthFixture.anonymous;
 import static dev.cetera.rpc.GrpcRequests.authenticateRequest;
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static dev.cetera.rpc.GrpcRequests.changePasswordRequest;
 import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;
 import static dev.cetera.rpc.GrpcRequests.timeToLiveWithKeysRequest;
 import static dev.cetera.rpc.GrpcRequests.watchRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.authpb.Permission;
@@ -80,10 +80,6 @@ class AuthAdvisoriesTest {
         var headers = fixture.node.isAuthEnabled() ? fixture.headersFor("root") : anonymous();
         assertThat(callForError("KV/Put", putRequest(key).setLease(lease).build(), headers))
                 .isEmpty();
-    }
-
-    private static ByteString bytes(String text) {
-        return ByteString.copyFromUtf8(text);
     }
 
     private static PutRequest.Builder putRequest(String key) {

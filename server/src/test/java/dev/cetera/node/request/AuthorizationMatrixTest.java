@@ -1,10 +1,10 @@
 package dev.cetera.node.request;
 
 import static dev.cetera.rpc.GrpcRequests.authenticateRequest;
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import dev.cetera.api.Refusal;
@@ -128,10 +128,6 @@ class AuthorizationMatrixTest {
     }
 
     // ---- requests ----
-
-    private static ByteString bytes(String text) {
-        return ByteString.copyFromUtf8(text);
-    }
 
     private static LeaseGrantRequest grant(long id) {
         return LeaseGrantRequest.newBuilder().setID(id).setTTL(1000).build();

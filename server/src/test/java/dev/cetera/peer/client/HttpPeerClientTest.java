@@ -1,5 +1,6 @@
 package dev.cetera.peer.client;
 
+import static dev.cetera.testkit.LoopbackPorts.freePort;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -98,10 +99,8 @@ class HttpPeerClientTest {
     }
 
     /// Returns the URL of a closed port.
-    private static String unusedUrl() throws IOException {
-        try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return "http://127.0.0.1:" + socket.getLocalPort();
-        }
+    private static String unusedUrl() {
+        return "http://127.0.0.1:" + freePort();
     }
 
     private static String ok(String body) {

@@ -1,5 +1,6 @@
 package dev.cetera.rpc.concurrency;
 
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static dev.cetera.rpc.GrpcRequests.lockRequest;
 import static dev.cetera.rpc.GrpcRequests.timeToLiveWithKeysRequest;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -56,10 +57,6 @@ final class LocksAndElectionsTest {
     @AfterAll
     static void stop() {
         member.close();
-    }
-
-    private static ByteString bytes(String text) {
-        return ByteString.copyFromUtf8(text);
     }
 
     private static long grantLease() {

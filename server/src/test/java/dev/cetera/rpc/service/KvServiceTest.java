@@ -1,5 +1,6 @@
 package dev.cetera.rpc.service;
 
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
 import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static dev.cetera.rpc.GrpcRequests.rangeOp;
@@ -56,10 +57,6 @@ final class KvServiceTest {
     @AfterEach
     void stop() {
         server.close();
-    }
-
-    private static ByteString bytes(String text) {
-        return ByteString.copyFromUtf8(text);
     }
 
     private static PutRequest put(String key) {

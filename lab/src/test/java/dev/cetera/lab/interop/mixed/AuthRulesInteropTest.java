@@ -1,6 +1,7 @@
 package dev.cetera.lab.interop.mixed;
 
 import static dev.cetera.lab.interop.mixed.MixedCluster.CETERA;
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -68,8 +69,7 @@ class AuthRulesInteropTest {
         for (int i = 0; i < RANGES; i++) {
             var key = permittedKeys.get(random.nextInt(permittedKeys.size()));
             var end = String.valueOf((char) ('a' + random.nextInt(key.charAt(0) - 'a' + 1)));
-            var delete = RequestOp.newBuilder()
-                    .setRequestDeleteRange(deleteRangeRequest(Session.bytes(key), Session.bytes(end)));
+            var delete = RequestOp.newBuilder().setRequestDeleteRange(deleteRangeRequest(bytes(key), bytes(end)));
             var keyPrefix = "~" + user + "/" + i;
             var expected = Session.outcome(() -> goSession.putWith(keyPrefix + "/go", delete));
             assertThat(Session.outcome(() -> ceteraSession.putWith(keyPrefix + "/ours", delete)))

@@ -1,9 +1,9 @@
 package dev.cetera.lab.interop.mixed;
 
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static dev.cetera.rpc.GrpcRequests.grantRoleRequest;
 import static dev.cetera.rpc.GrpcRequests.userAddRequest;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.etcdserverpb.AuthEnableRequest;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
@@ -36,10 +36,6 @@ record Session(Cluster cluster, Member member, String token) {
 
     static Session anonymous(Cluster cluster, Member member) {
         return new Session(cluster, member, "");
-    }
-
-    static ByteString bytes(String text) {
-        return ByteString.copyFromUtf8(text);
     }
 
     /// Returns [#OK] or the text of the error.

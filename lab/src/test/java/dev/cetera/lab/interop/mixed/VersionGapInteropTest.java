@@ -1,6 +1,7 @@
 package dev.cetera.lab.interop.mixed;
 
 import static dev.cetera.lab.interop.mixed.MixedCluster.CETERA;
+import static dev.cetera.rpc.GrpcRequests.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -148,7 +149,7 @@ class VersionGapInteropTest {
         go.enableAuth();
         var app = go.login("app");
         var forbidden =
-                RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(Session.bytes("/other")));
+                RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(bytes("/other")));
         var nested =
                 RequestOp.newBuilder().setRequestTxn(TxnRequest.newBuilder().addSuccess(forbidden));
         assertThatThrownBy(() -> app.putWith("/app/denied", forbidden)).hasMessageContaining("permission denied");
