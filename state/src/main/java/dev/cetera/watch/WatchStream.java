@@ -78,4 +78,15 @@ public final class WatchStream {
     boolean canSendEvents() {
         return transfer == null && pendingResponses.isEmpty() && sink.isReady();
     }
+
+    /// Sends pending responses while the transport is writable, and asks for the next request once all are sent.
+    void flush() {
+        while (!pendingResponses.isEmpty() && transfer == null && sink.isReady()) {
+            sink.send(pendingResponses.remove());
+        }
+        if (pendingResponses.isEmpty() && requestInProgress) {
+            requestInProgress = false;
+            sink.requestNext();
+        }
+    }
 }

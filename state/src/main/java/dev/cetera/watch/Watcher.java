@@ -41,4 +41,20 @@ final class Watcher {
         this.progressNotify = spec.progressNotify();
         this.fragment = spec.fragment();
     }
+
+    /// Sends events, in fragments if they are large and the client asked for that.
+    void send(Events events, long revision, WatchLimits limits, WatchCounters counters) {
+        idle = false;
+        counters.events.add(events.count());
+        var watchSink = stream.sink;
+        if (!fragment || events.size() < limits.eventBytes()) {
+            watchSink.send(Response.events(id, revision, events));
+            return;
+        }
+        var parts = events.split(limits.eventBytes());
+        for (var part : parts.subList(0, parts.size() - 1)) {
+            watchSink.send(Response.fragment(id, revision, part));
+        }
+        watchSink.send(Response.events(id, revision, parts.getLast()));
+    }
 }
