@@ -1,6 +1,5 @@
 package dev.cetera.http2;
 
-import dev.cetera.heap.HeapSize;
 import dev.cetera.memory.MemoryBudget;
 import dev.cetera.memory.Reservation;
 import dev.cetera.net.ConnectionTimeouts;
@@ -13,25 +12,18 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
-import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.concurrent.Future;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.SequencedSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// Writes to the streams of one gRPC connection directly, bypassing grpc-java. The next chunk of a large response is
-/// produced only when the stream window, the connection window and the socket can take it. All unread responses of a
-/// connection therefore cost one chunk in total, plus the state needed to resume them. A response that stays unread for
-/// too long is aborted, because it pins a read view of the store.
+/// Writes to the streams of one gRPC connection directly, bypassing grpc-java. Large responses are paced by
+/// [ChunkedResponses].
 ///
 /// Responses that grpc-java buffers whole are throttled by a [ResponseBacklog].
 ///
@@ -39,10 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// and [#adjustUnsentBytes].
 final class Http2StreamWriter implements DirectConnection {
     /// The maximum chunk size. Apart from the socket buffer, a connection holds about this much in memory.
-    private static final int MAX_CHUNK_BYTES = 64 * 1024;
-
-    /// The minimum chunk size, used when the flow-control window is smaller.
-    private static final int MIN_CHUNK_BYTES = 4 * 1024;
+    static final int MAX_CHUNK_BYTES = 64 * 1024;
 
     /// The size of an event batch from which the write timeout applies to its client.
     private static final int LARGE_BATCH_BYTES = 256 * 1024;
@@ -52,23 +41,7 @@ final class Http2StreamWriter implements DirectConnection {
     private static final int MAX_SEPARATELY_FRAMED = 4;
 
     /// The number of progress checks per [ConnectionTimeouts#readMillis].
-    private static final int CHECKS_PER_TIMEOUT = 4;
-
-    /// The total number of checks allowed for one response, even if its client keeps reading: ten times the timeout.
-    private static final int MAX_CHECKS = 10 * CHECKS_PER_TIMEOUT;
-
-    /// The response size that earns one additional check, which corresponds to 250 KB/s.
-    private static final int BYTES_PER_CHECK = 3_750_000;
-
-    /// The maximum number of chunks being produced at once. Flow control sees a chunk only once it is written, so
-    /// without this limit every response would produce one.
-    private static final int MAX_PRODUCING = 2;
-
-    /// A chunk above this size, which only a large key-value causes, needs a reservation.
-    private static final int OVERSIZED_BYTES = 2 * MAX_CHUNK_BYTES;
-
-    /// What a chunk reserves until its size is known. It suffices for any key-value under the default request limit.
-    private static final int EXPECTED_CHUNK_BYTES = 1600 << 10;
+    static final int CHECKS_PER_TIMEOUT = 4;
 
     private final GrpcHttp2ConnectionHandler connection;
     private final ConnectionTimeouts timeouts;
@@ -77,15 +50,9 @@ final class Http2StreamWriter implements DirectConnection {
     private final ResponseBacklog responseBacklog;
     private final MemoryBudget chunkBudget;
 
-    /// Null until the first streamed response.
-    private MemoryBudget.@Nullable Account chunkAccount;
+    /// Null until the first chunked response.
+    private @Nullable ChunkedResponses chunkedResponses;
 
-    /// The responses that wait until fewer chunks are being produced.
-    private final SequencedSet<ChunkedResponse> deferredResponses = new LinkedHashSet<>();
-
-    private int producingCount;
-    /// The chunked responses by stream ID, with the most recently served one last.
-    private final Map<Integer, ChunkedResponse> chunkedResponses = new LinkedHashMap<>();
     private final Map<Integer, EventStream> eventStreams = new HashMap<>();
     /// Null until the first call starts.
     private volatile @Nullable ChannelHandlerContext ctx;
@@ -93,13 +60,9 @@ final class Http2StreamWriter implements DirectConnection {
     /// Assigned before `ctx`, whose volatile write publishes it.
     private @Nullable ResponseBatcher responseBatcher;
 
-    /// The number of response chunks that are being produced, or are waiting for flow control or the socket.
-    private int pendingChunks;
-
     /// The number of chunks of large event batches that have been written on this connection.
     private long eventChunksWritten;
 
-    private boolean listening;
     private boolean flushScheduled;
 
     /// The owner of the calls whose responses are written here.
@@ -140,9 +103,8 @@ final class Http2StreamWriter implements DirectConnection {
 
     /// Drops the pending response of a stream that either side has closed.
     void onStreamClosed(int stream) {
-        var response = chunkedResponses.remove(stream);
-        if (response != null) {
-            response.drop();
+        if (chunkedResponses != null) {
+            chunkedResponses.onStreamClosed(stream);
         }
     }
 
@@ -177,12 +139,10 @@ final class Http2StreamWriter implements DirectConnection {
     public void send(int stream, int size, Source source) {
         var context = requireContext();
         context.executor().execute(() -> {
-            registerFlowListener();
+            var responses = chunkedResponses();
             sentBytesCounter.accept(size);
             calls.beginResponse(stream);
-            var response = new ChunkedResponse(context, stream, size, source, chunkAccount(context));
-            chunkedResponses.put(stream, response);
-            response.start();
+            responses.send(context, stream, size, source);
         });
     }
 
@@ -208,7 +168,7 @@ final class Http2StreamWriter implements DirectConnection {
     }
 
     /// Writes data and marks a frame boundary, so that later writes on the stream are not merged into its frames.
-    private ChannelFuture write(ChannelHandlerContext context, int stream, ByteBuf data) {
+    ChannelFuture write(ChannelHandlerContext context, int stream, ByteBuf data) {
         var writeFuture = connection.encoder().writeData(context, stream, data, 0, false, context.newPromise());
         if (!writeFuture.isDone()) { // if it is done, the stream may be gone
             connection
@@ -259,7 +219,7 @@ final class Http2StreamWriter implements DirectConnection {
         add(() -> abort(stream, Http2Error.INTERNAL_ERROR));
     }
 
-    private void abort(int stream, Http2Error error) {
+    void abort(int stream, Http2Error error) {
         var http2Stream = connection.connection().stream(stream);
         if (http2Stream != null) {
             reset(requireContext(), stream, error);
@@ -298,55 +258,18 @@ final class Http2StreamWriter implements DirectConnection {
         }
     }
 
-    /// Handles a chunk that was written or will not be produced, which may free capacity for any response. If there
-    /// is capacity for only one chunk, the responses are served round-robin.
-    private void onChunkDone(ChunkedResponse owner) {
-        pendingChunks--;
-        if (pendingChunks == 0) {
-            if (chunkedResponses.remove(owner.id, owner)) {
-                chunkedResponses.put(owner.id, owner);
-            }
-            for (var iterator = List.copyOf(chunkedResponses.values()).iterator();
-                    pendingChunks == 0 && iterator.hasNext(); ) {
-                iterator.next().requestNextChunk();
-            }
-        }
-        owner.requestNextChunk();
-    }
-
-    private MemoryBudget.Account chunkAccount(ChannelHandlerContext context) {
-        if (chunkAccount == null) {
-            var account = chunkBudget.open();
-            context.channel().closeFuture().addListener(_ -> account.close());
-            chunkAccount = account;
-        }
-        return chunkAccount;
-    }
-
-    /// Lets deferred responses produce their chunks.
-    private void onChunkProduced() {
-        producingCount--;
-        while (producingCount < MAX_PRODUCING && !deferredResponses.isEmpty()) {
-            deferredResponses.removeFirst().requestNextChunk();
-        }
-    }
-
-    /// Registers the flow-control listener. This is deferred until the first chunked response, because it slows the
+    /// Returns the chunked responses. Their flow-control listener is registered on first use, because it slows the
     /// connection's other calls slightly.
-    private void registerFlowListener() {
-        if (!listening) {
-            listening = true;
-            connection.encoder().flowController().listener(stream -> {
-                var response = chunkedResponses.get(stream.id());
-                if (response != null) {
-                    response.requestNextChunk();
-                }
-            });
+    private ChunkedResponses chunkedResponses() {
+        if (chunkedResponses == null) {
+            chunkedResponses = new ChunkedResponses(this, connection, chunkBudget);
+            connection.encoder().flowController().listener(chunkedResponses::onWritabilityChanged);
         }
+        return chunkedResponses;
     }
 
     /// Cancels a stream's call and resets the stream.
-    private void reset(ChannelHandlerContext context, int stream, Http2Error errorCode) {
+    void reset(ChannelHandlerContext context, int stream, Http2Error errorCode) {
         try {
             calls.cancelCall(context, stream);
         } catch (Http2Exception failure) {
@@ -356,7 +279,7 @@ final class Http2StreamWriter implements DirectConnection {
         connection.flush(context);
     }
 
-    private Future<?> scheduleChecks(ChannelHandlerContext context, Runnable check) {
+    Future<?> scheduleChecks(ChannelHandlerContext context, Runnable check) {
         long intervalMillis = Math.max(1, timeouts.readMillis() / CHECKS_PER_TIMEOUT);
         // Use a fixed delay, so that checks missed during a process pause do not run in a burst.
         return context.executor().scheduleWithFixedDelay(check, intervalMillis, intervalMillis, TimeUnit.MILLISECONDS);
@@ -430,194 +353,6 @@ final class Http2StreamWriter implements DirectConnection {
             return progressed
                     && http2Stream != null
                     && connection.encoder().flowController().windowSize(http2Stream) > 0;
-        }
-    }
-
-    /// One response that is sent in chunks.
-    private final class ChunkedResponse implements ChunkConsumer {
-        private final ChannelHandlerContext context;
-        private final int id;
-        private final Source source;
-        private final MemoryBudget.Account account;
-        private @Nullable ByteBuf prefix;
-        private long remainingBytes;
-        private boolean awaitingChunk;
-
-        /// The memory of the chunk that is being produced.
-        private volatile @Nullable Reservation chunkReservation;
-
-        /// The same as `chunkReservation` while that waits for its turn; otherwise null.
-        private @Nullable Reservation waitingReservation;
-
-        private boolean finished;
-        private int remainingChecks;
-        private int idleChecks;
-        private @Nullable Future<?> checkTimer;
-
-        ChunkedResponse(ChannelHandlerContext context, int id, int size, Source source, MemoryBudget.Account account) {
-            this.account = account;
-            this.context = context;
-            this.id = id;
-            this.source = source;
-            this.remainingBytes = size;
-            this.remainingChecks = MAX_CHECKS + size / BYTES_PER_CHECK;
-            this.prefix = Unpooled.buffer(Frames.PREFIX_BYTES).writeByte(0).writeInt(size);
-        }
-
-        void start() {
-            checkTimer = scheduleChecks(context, this::checkProgress);
-            requestNextChunk();
-        }
-
-        /// Requests the next chunk if there is capacity for it.
-        void requestNextChunk() {
-            if (finished || awaitingChunk) {
-                return;
-            }
-            var stream = connection.connection().stream(id);
-            if (stream == null || stream.isResetSent()) {
-                onStreamClosed(id);
-            } else if (!stream.isHeadersSent()) {
-                context.executor().execute(this::requestNextChunk); // grpc-java has yet to write the headers
-            } else if (pendingChunks == 0
-                    || connection.encoder().flowController().isWritable(stream)) {
-                // Unread data on other streams makes every stream unwritable, so one chunk is always allowed.
-                if (producingCount == MAX_PRODUCING) {
-                    deferredResponses.add(this);
-                    return;
-                }
-                producingCount++;
-                awaitingChunk = true;
-                pendingChunks++;
-                idleChecks = 0;
-                produce(chunkSize(stream));
-            }
-        }
-
-        /// Asks for a chunk when there is memory for it, because a chunk that exists can no longer wait.
-        private void produce(int size) {
-            var reservation =
-                    account.reserve(() -> context.executor().execute(() -> abort(id, Http2Error.ENHANCE_YOUR_CALM)));
-            chunkReservation = reservation;
-            long bytes = chunkBudget.capped(HeapSize.ofArray(Math.min(remainingBytes, EXPECTED_CHUNK_BYTES)));
-            if (remainingBytes <= OVERSIZED_BYTES || (reservation.pin() && reservation.admit(bytes))) {
-                source.dependent(size, this);
-                return;
-            }
-            waitingReservation = reservation;
-            reservation.await(bytes, context.executor(), admitted -> {
-                waitingReservation = null;
-                if (admitted && !finished) {
-                    source.dependent(size, this);
-                } else {
-                    onFailure();
-                }
-            });
-        }
-
-        private int chunkSize(Http2Stream stream) {
-            var flowController = connection.encoder().flowController();
-            int window = Math.min(
-                    flowController.windowSize(stream),
-                    flowController.windowSize(connection.connection().connectionStream()));
-            return Math.clamp(window, MIN_CHUNK_BYTES, MAX_CHUNK_BYTES);
-        }
-
-        @Override
-        public void onChunk(byte[] chunk, int length, boolean isLast) {
-            var reservation = Objects.requireNonNull(chunkReservation);
-            long bytes = length > OVERSIZED_BYTES ? HeapSize.ofArray(chunk.length) : 0;
-            if (bytes > 0 && !reservation.growTo(bytes)) {
-                onFailure();
-                return;
-            }
-            reservation.shrinkTo(bytes);
-            reservation.unpin();
-            context.executor().execute(() -> {
-                try {
-                    write(Unpooled.wrappedBuffer(chunk, 0, length), isLast, reservation);
-                } finally {
-                    onChunkProduced();
-                }
-            });
-        }
-
-        @Override
-        public void onFailure() {
-            Objects.requireNonNull(chunkReservation).release();
-            context.executor().execute(() -> {
-                abortResponse();
-                onChunkDone(this);
-                onChunkProduced();
-            });
-        }
-
-        private void write(ByteBuf chunk, boolean isLast, Reservation reservation) {
-            if (finished) {
-                reservation.release();
-                onChunkDone(this);
-                return;
-            }
-            awaitingChunk = false;
-            remainingBytes -= chunk.readableBytes();
-            if (remainingBytes < 0 || isLast != (remainingBytes == 0)) {
-                reservation.release();
-                abortResponse();
-                onChunkDone(this);
-                throw new IllegalStateException("the message length differs from the declared length");
-            }
-            var messagePrefix = prefix;
-            prefix = null;
-            var data = messagePrefix == null ? chunk : Unpooled.wrappedBuffer(messagePrefix, chunk);
-            if (isLast) {
-                chunkedResponses.remove(id);
-                end();
-            }
-            Http2StreamWriter.this.write(context, id, data).addListener(_ -> {
-                reservation.release();
-                onChunkDone(this);
-            });
-            connection.flush(context);
-            if (isLast) {
-                source.onSent();
-            } else {
-                requestNextChunk();
-            }
-        }
-
-        /// Aborts the response if the client has stalled or is too slow overall, because the response pins a
-        /// read view of the backend or heap memory.
-        private void checkProgress() {
-            if (remainingChecks-- == 0 || (++idleChecks > CHECKS_PER_TIMEOUT && !awaitingChunk)) {
-                abortResponse();
-            }
-            requestNextChunk();
-        }
-
-        private void abortResponse() {
-            if (finished) {
-                return;
-            }
-            reset(context, id, Http2Error.ENHANCE_YOUR_CALM);
-            onStreamClosed(id);
-        }
-
-        void drop() {
-            if (!finished) {
-                end();
-                source.onDropped();
-            }
-        }
-
-        private void end() {
-            finished = true;
-            deferredResponses.remove(this);
-            if (waitingReservation != null) {
-                waitingReservation.release();
-            }
-            if (checkTimer != null) {
-                checkTimer.cancel(false);
-            }
         }
     }
 }
