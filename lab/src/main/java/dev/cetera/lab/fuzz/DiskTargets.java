@@ -255,7 +255,7 @@ final class DiskTargets {
             members.apply(Members.setVersion(8, new Version(3, 3, 0)));
             members.apply(Members.add(9, Member.of(2, List.of("http://h2:2380"), "")));
             members.apply(Members.remove(10, 2));
-            for (var request : StateTargets.v2Requests()) {
+            for (var request : EntryTargets.v2Requests()) {
                 stateMachineFixture.apply(EntryType.NORMAL, request.toByteArray());
             }
             return stateMachineFixture.machine().saveV2Store();

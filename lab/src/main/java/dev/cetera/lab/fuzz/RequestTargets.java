@@ -29,7 +29,7 @@ final class RequestTargets {
     /// Returns a target that sends a sequence of requests, each named by its method, to one member. The resulting
     /// state must survive a restart.
     static FuzzTarget requests() {
-        var requests = StateTargets.requests();
+        var requests = EntryTargets.requests();
         var range = RangeRequest.newBuilder()
                 .setKey(requests.get(2).getPut().getKey())
                 .setLimit(3)

@@ -23,7 +23,7 @@ final class Targets {
         ALL.put("database", StateTargets::database);
         ALL.put("received-database", StateTargets::receivedDatabase);
         ALL.put("backup-log", BackupTargets::segment);
-        ALL.put("entries", StateTargets::entries);
+        ALL.put("entries", EntryTargets::entries);
         ALL.put("message", MessageTargets::message);
         ALL.put("message-stream", MessageTargets::messageStream);
         ALL.put("append-stream", MessageTargets::appendStream);
