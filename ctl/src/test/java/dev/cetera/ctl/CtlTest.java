@@ -171,4 +171,16 @@ class CtlTest {
     void snapshotStatusFailsForAMissingFile() {
         assertFails(1, "stat nosuch.db: no such file or directory", "snapshot", "status", "nosuch.db");
     }
+
+    @Test
+    void theFlagForTheOutputReleaseOverridesTheVariable() {
+        var environment = Map.of("CETERACTL_OUTPUT_RELEASE", "3.6");
+        assertThat(CommandResult.runCtl(environment, "version").out()).endsWith("API version: 3.6\n");
+        assertThat(CommandResult.runCtl(environment, "version", "--output-release=3.4")
+                        .out())
+                .endsWith("API version: 3.4\n");
+        assertThat(CommandResult.runCtl("version", "--output-release=3.2"))
+                .isEqualTo(new CommandResult(
+                        4, "", "Error: unsupported output release \"3.2\": expected 3.3 to 3.7, or latest\n"));
+    }
 }

@@ -1,179 +1,31 @@
 package dev.cetera.launcher;
 
+import static dev.cetera.launcher.FakeMember.arguments;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cetera.cluster.Membership;
-import dev.cetera.config.CommandLine;
-import dev.cetera.config.CommandLine.Outcome;
-import dev.cetera.config.Config;
-import dev.cetera.embed.Cetera;
 import dev.cetera.embed.NodeFactory;
-import dev.cetera.embed.Standalone;
-import dev.cetera.logs.LogLevel;
-import dev.cetera.logs.LogLines;
-import dev.cetera.metrics.Metrics;
-import dev.cetera.node.FakeNode;
-import dev.cetera.node.Node;
 import dev.cetera.node.RemovedException;
-import dev.cetera.node.spi.RaftReceiver;
-import dev.cetera.raft.Message;
-import dev.cetera.raft.Role;
-import dev.cetera.raft.Status;
-import dev.cetera.raftpb.TransferManifest;
-import dev.cetera.testkit.Await;
-import io.grpc.InternalChannelz;
-import io.grpc.ServerServiceDefinition;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.logging.LogManager;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class MainTest {
-    /// A port of this address stays free until it is bound; outgoing connections take ports of 127.0.0.1.
-    private static final String UNUSED_LOOPBACK = "127.0.0.77";
-
     @TempDir
     private Path dir;
 
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
-
-    /// A member that is ready at once, or when the test completes its future.
-    private static final class FakeMember implements NodeFactory, NodeFactory.Running {
-        private final FakeNode node = new FakeNode();
-        private final CompletableFuture<Void> ready;
-        private boolean closed;
-        private boolean leadershipTransferred;
-        private Runnable onLeadershipTransfer = () -> {};
-        private Supplier<List<ServerServiceDefinition>> services = List::of;
-
-        FakeMember() {
-            this(CompletableFuture.completedFuture(null));
-        }
-
-        FakeMember(CompletableFuture<Void> ready) {
-            this.ready = ready;
-        }
-
-        @Override
-        public Running start(Config config, Metrics metrics, PeerAccess peerAccess, Consumer<Throwable> onExit) {
-            return this;
-        }
-
-        @Override
-        public Node node() {
-            return node;
-        }
-
-        @Override
-        public RaftReceiver raftReceiver() {
-            return new NoOpRaftReceiver();
-        }
-
-        @Override
-        public void transferLeadership() throws InterruptedException {
-            onLeadershipTransfer.run();
-            if (Thread.interrupted()) { // like a real wait for the new leader
-                throw new InterruptedException();
-            }
-            leadershipTransferred = !closed;
-        }
-
-        @Override
-        public List<ServerServiceDefinition> services() {
-            return services.get();
-        }
-
-        @Override
-        public CompletableFuture<Void> ready() {
-            return ready;
-        }
-
-        @Override
-        public void close() {
-            closed = true;
-            node.close();
-        }
-    }
-
-    /// A receiver that gets no raft messages.
-    private static final class NoOpRaftReceiver implements RaftReceiver {
-        @Override
-        public long memberId() {
-            return 1;
-        }
-
-        @Override
-        public long clusterId() {
-            return 1;
-        }
-
-        @Override
-        public Membership membership() {
-            return new Membership(List.of(), Set.of(), null);
-        }
-
-        @Override
-        public boolean receive(Message message) {
-            return false;
-        }
-
-        @Override
-        public void unreachable(long member) {}
-
-        @Override
-        public void snapshotDelivered(long member, boolean delivered) {}
-
-        @Override
-        public SnapshotSink receiveSnapshot(Message.InstallSnapshot message) throws IOException {
-            throw new IOException("no");
-        }
-
-        @Override
-        public Status status() {
-            return new Status(memberId(), 1, 0, Role.FOLLOWER, 0, 0, 0);
-        }
-
-        @Override
-        public Resumption resumption(TransferManifest manifest) {
-            return new Resumption.From(0);
-        }
-
-        @Override
-        public SnapshotSink resumeSnapshot(Message.InstallSnapshot message, TransferManifest manifest, long offset)
-                throws IOException {
-            return receiveSnapshot(message);
-        }
-
-        @Override
-        public void removed() {}
-    }
 
     /// The server replaces the logging configuration of the process, which later tests need.
     @AfterEach
@@ -191,18 +43,6 @@ final class MainTest {
 
     private String err() {
         return err.toString(StandardCharsets.UTF_8);
-    }
-
-    private String[] arguments() {
-        return new String[] {
-            "--name=s1",
-            "--data-dir=" + dir,
-            "--listen-client-urls=http://127.0.0.1:0",
-            "--advertise-client-urls=http://127.0.0.1:0",
-            "--listen-peer-urls=http://127.0.0.1:0",
-            "--initial-advertise-peer-urls=http://127.0.0.1:0",
-            "--listen-metrics-urls=http://127.0.0.1:0"
-        };
     }
 
     private static NodeFactory failingFactory(String message) {
@@ -239,7 +79,7 @@ final class MainTest {
 
     @Test
     void startFailureIsLoggedAsCriticalAndExitsWith1() {
-        assertThat(run(failingFactory("disk is on fire"), arguments())).isEqualTo(1);
+        assertThat(run(failingFactory("disk is on fire"), arguments(dir))).isEqualTo(1);
         assertThat(err())
                 .contains(" I | etcdmain: etcd Version: 3.3.27\n")
                 .containsPattern(" I \\| etcdmain: heap of at most \\d+ MiB; CETERA_JAVA_OPTS=-Xmx")
@@ -254,7 +94,7 @@ final class MainTest {
     void existingDataDirIsLoggedAsAlreadyInitialized() throws Exception {
         Files.createDirectories(dir.resolve("member/wal"));
         Files.createFile(dir.resolve("member/wal/0.wal"));
-        run(failingFactory("stop here"), arguments());
+        run(failingFactory("stop here"), arguments(dir));
         assertThat(err())
                 .contains(
                         " N | etcdmain: the server is already initialized as member before, starting as etcd member...\n")
@@ -265,7 +105,7 @@ final class MainTest {
     void addressInUseIsLoggedAsCriticalAndExitsWith1() throws Exception {
         try (var occupiedSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             var address = "127.0.0.1:" + occupiedSocket.getLocalPort();
-            var args = arguments();
+            var args = arguments(dir);
             args[2] = "--listen-client-urls=http://" + address;
             assertThat(run(new FakeMember(), args)).isEqualTo(1);
             assertThat(err()).endsWith(" C | etcdmain: listen tcp " + address + ": bind: address already in use\n");
@@ -279,7 +119,7 @@ final class MainTest {
             onExit.accept(new IOException("sync failed"));
             return member;
         };
-        assertThat(run(fatalErrorFactory, arguments())).isEqualTo(1);
+        assertThat(run(fatalErrorFactory, arguments(dir))).isEqualTo(1);
         assertThat(err()).contains(" C | etcdmain: sync failed\n");
         assertThat(member.closed).isFalse();
         member.close();
@@ -292,308 +132,9 @@ final class MainTest {
             onExit.accept(new RemovedException());
             return member;
         };
-        assertThat(run(removingFactory, arguments())).isZero();
+        assertThat(run(removingFactory, arguments(dir))).isZero();
         assertThat(err()).doesNotContain(" C | ");
         assertThat(member.leadershipTransferred).isTrue();
         assertThat(member.closed).isTrue();
-    }
-
-    /// Scripts listen on port 0 and read the bound port from the log.
-    @Test
-    void logShowsBoundClientAddressesForPortZero() throws Exception {
-        var args = arguments();
-        args[2] = "--listen-client-urls=http://0.0.0.0:0,http://127.0.0.1:0";
-        var config = ((Outcome.Run) CommandLine.read(List.of(args), Map.of())).config();
-        try (var log = new LogLines("embed");
-                var cetera = startMember(config, new FakeMember(), _ -> {}, _ -> {})) {
-            cetera.awaitServing(10_000);
-            var addresses = cetera.clientAddresses();
-            assertThat(log.lines)
-                    .filteredOn(line -> line.startsWith("serving insecure client requests on "))
-                    .containsExactly(
-                            servingLogLine("[::]:" + addresses.getFirst().getPort()),
-                            servingLogLine("127.0.0.1:" + addresses.getLast().getPort()));
-        }
-    }
-
-    @Test
-    void metricsPortServesWhileMemberHasNoLeader() throws Exception {
-        var member = new FakeMember(new CompletableFuture<>());
-        member.node.hasLeader = false;
-        var port = freePort();
-        var args = arguments();
-        args[6] = "--listen-metrics-urls=http://" + UNUSED_LOOPBACK + ":" + port;
-        var config = ((Outcome.Run) CommandLine.read(List.of(args), Map.of())).config();
-        try (var _ = startMember(config, member, _ -> {}, _ -> {});
-                var http = HttpClient.newHttpClient()) {
-            var metrics = http.send(httpGet(port, "/metrics"), BodyHandlers.ofString());
-            assertThat(metrics.body()).contains("etcd_server_has_leader 0\n");
-            var health = http.send(httpGet(port, "/health"), BodyHandlers.ofString());
-            assertThat(health.statusCode()).isEqualTo(503);
-        }
-    }
-
-    private static int freePort() throws IOException {
-        try (var socket = new ServerSocket(0, 1, InetAddress.ofLiteral(UNUSED_LOOPBACK))) {
-            return socket.getLocalPort();
-        }
-    }
-
-    private static HttpRequest httpGet(int port, String path) {
-        return HttpRequest.newBuilder(URI.create("http://" + UNUSED_LOOPBACK + ":" + port + path))
-                .timeout(Duration.ofSeconds(10))
-                .build();
-    }
-
-    /// Otherwise the member would apply nothing while a dependent, such as the systemd notification, runs.
-    @Test
-    void servingFutureCompletesOffTheMembersThread() throws Exception {
-        var member = new FakeMember(new CompletableFuture<>());
-        var config = ((Outcome.Run) CommandLine.read(List.of(arguments()), Map.of())).config();
-        try (var cetera = startMember(config, member, _ -> {}, _ -> {})) {
-            var callbackThread = cetera.serving().thenApply(_ -> Thread.currentThread());
-            member.ready.complete(null);
-            assertThat(callbackThread.get(10, TimeUnit.SECONDS)).isNotSameAs(Thread.currentThread());
-        }
-    }
-
-    /// Disconnected clients move to the other members at once, so those need a leader first. Leadership may return
-    /// while the clients drain.
-    @Test
-    void closeTransfersLeadershipBeforeAndAfterClosingClientPort() throws Exception {
-        var member = new FakeMember();
-        var config = ((Outcome.Run) CommandLine.read(List.of(arguments()), Map.of())).config();
-        var statusCodes = new ArrayList<Integer>();
-        try (var http = HttpClient.newHttpClient();
-                var cetera = startMember(config, member, _ -> {}, _ -> {})) {
-            cetera.awaitServing(10_000);
-            var port = cetera.clientAddresses().getFirst().getPort();
-            var request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/metrics"))
-                    .timeout(Duration.ofSeconds(10))
-                    .build();
-            member.onLeadershipTransfer = () -> statusCodes.add(http.sendAsync(request, BodyHandlers.discarding())
-                    .handle((response, error) -> error == null ? response.statusCode() : 0)
-                    .join());
-        }
-        assertThat(statusCodes).containsExactly(200, 0);
-    }
-
-    /// gRPC keeps each of its servers until it is shut down, and the servers keep the member.
-    @Test
-    void interruptedCloseStillShutsDownGrpcServers() throws Exception {
-        var serversBefore = InternalChannelz.instance().getServers(0, 1000).servers;
-        var cetera = startMember(Config.ofFlags(arguments()), new FakeMember(), _ -> {}, _ -> {});
-        Thread.currentThread().interrupt();
-        cetera.close();
-        assertThat(Thread.interrupted()).isTrue();
-        Await.await(
-                "all servers are shut down",
-                Duration.ofSeconds(10),
-                () -> serversBefore.containsAll(InternalChannelz.instance().getServers(0, 1000).servers));
-    }
-
-    /// An application may supply an incompatible gRPC version.
-    @Test
-    void errorDuringStartClosesTheMember() {
-        var member = new FakeMember();
-        member.services = () -> {
-            throw new NoSuchMethodError("not in this gRPC");
-        };
-        var config = Config.ofFlags(arguments());
-        assertThatThrownBy(() -> startMember(config, member, _ -> {}, _ -> {})).isInstanceOf(NoSuchMethodError.class);
-        assertThat(member.closed).isTrue();
-    }
-
-    /// The callback may close the member, which waits for the member's threads.
-    @Test
-    void fatalErrorRunsCallbackOnOwnThreadAndFailsServingFuture() throws Exception {
-        var member = new FakeMember(new CompletableFuture<>());
-        NodeFactory fatalErrorFactory = (_, _, _, onExit) -> {
-            onExit.accept(new IOException("sync failed"));
-            return member;
-        };
-        var callbackThread = new CompletableFuture<Thread>();
-        try (var cetera = startMember(
-                Config.ofFlags(arguments()),
-                fatalErrorFactory,
-                _ -> {},
-                _ -> callbackThread.complete(Thread.currentThread()))) {
-            assertThat(callbackThread.get(10, TimeUnit.SECONDS)).isNotSameAs(Thread.currentThread());
-            assertThat(cetera.serving())
-                    .failsWithin(10, TimeUnit.SECONDS)
-                    .withThrowableThat()
-                    .withMessageContaining("sync failed");
-        }
-    }
-
-    @Test
-    void closeFailsTheServingFuture() throws Exception {
-        var member = new FakeMember(new CompletableFuture<>());
-        var cetera = startMember(Config.ofFlags(arguments()), member, _ -> {}, _ -> {});
-        cetera.close();
-        assertThat(cetera.serving())
-                .failsWithin(10, TimeUnit.SECONDS)
-                .withThrowableThat()
-                .withMessageContaining("the member was closed");
-    }
-
-    /// The caller may restart the member as soon as `close` returns.
-    @Test
-    void concurrentCloseWaitsUntilMemberIsClosed() throws Exception {
-        var member = new FakeMember();
-        var closeStarted = new CompletableFuture<Void>();
-        var resume = new CompletableFuture<Void>();
-        member.onLeadershipTransfer = () -> {
-            closeStarted.complete(null);
-            resume.join();
-        };
-        var cetera = startMember(Config.ofFlags(arguments()), member, _ -> {}, _ -> {});
-        var firstCloser = Thread.ofPlatform().start(cetera::close);
-        closeStarted.get(10, TimeUnit.SECONDS);
-        var closedOnReturn = new CompletableFuture<Boolean>();
-        var secondCloser = Thread.ofPlatform().start(() -> {
-            cetera.close();
-            closedOnReturn.complete(member.closed);
-        });
-        Await.await(
-                "the second one waits or has gone on",
-                Duration.ofSeconds(10),
-                () -> secondCloser.getState() != Thread.State.RUNNABLE);
-        resume.complete(null);
-        firstCloser.join();
-        assertThat(closedOnReturn.get(10, TimeUnit.SECONDS)).isTrue();
-    }
-
-    private static String servingLogLine(String address) {
-        return "serving insecure client requests on " + address + ", this is strongly discouraged!";
-    }
-
-    @Test
-    void anEmbeddedMemberServesAndCloses() throws Exception {
-        var member = new FakeMember();
-        var config = ((Outcome.Run) CommandLine.read(List.of(arguments()), Map.of())).config();
-        try (var cetera = startMember(config, member, _ -> {}, _ -> {});
-                var http = HttpClient.newHttpClient()) {
-            cetera.awaitServing(10_000);
-            var uri = URI.create(
-                    "http://127.0.0.1:" + cetera.clientAddresses().getFirst().getPort() + "/metrics");
-            var metrics = http.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString());
-            assertThat(metrics.body())
-                    .contains("etcd_server_has_leader 1\n")
-                    .contains("etcd_server_id{server_id=\"a1\"} 1\n")
-                    .contains("etcd_cluster_version{cluster_version=\"3.3\"} 1\n");
-        }
-        assertThat(member.closed).isTrue();
-    }
-
-    private Config withClientUrls(String urls, String... moreFlags) {
-        var args = new ArrayList<>(List.of(arguments()));
-        args.set(2, "--listen-client-urls=" + urls);
-        args.addAll(List.of(moreFlags));
-        return ((Outcome.Run) CommandLine.read(args, Map.of())).config();
-    }
-
-    /// A TCP probe may have to succeed before the next member is started, but clients must not wait here.
-    @Test
-    void theClientPortRespondsWith503WhileTheMemberWaitsForAQuorum() throws Exception {
-        var member = new FakeMember(new CompletableFuture<>());
-        int port = freePort();
-        var config = withClientUrls(
-                "http://" + UNUSED_LOOPBACK + ":" + port,
-                "--initial-cluster=s1=http://127.0.0.1:0,s2=http://127.0.0.1:1");
-        try (var cetera = startMember(config, member, _ -> {}, _ -> {});
-                var http = HttpClient.newHttpClient()) {
-            assertThat(cetera.clientAddresses()).containsExactly(new InetSocketAddress(UNUSED_LOOPBACK, port));
-            awaitStartupResponse(http, port);
-            assertThatThrownBy(() -> startMember(config, new FakeMember(new CompletableFuture<>()), _ -> {}, _ -> {}))
-                    .hasMessage("listen tcp " + UNUSED_LOOPBACK + ":" + port + ": bind: address already in use");
-            member.ready.complete(null);
-            cetera.awaitServing(10_000);
-            assertThat(http.send(httpGet(port, "/version"), BodyHandlers.ofString())
-                            .statusCode())
-                    .isEqualTo(200);
-        }
-    }
-
-    private static void awaitStartupResponse(HttpClient http, int port) {
-        Await.await("the port responds", Duration.ofSeconds(60), () -> {
-            try {
-                return http.send(httpGet(port, "/version"), BodyHandlers.ofString())
-                                .statusCode()
-                        == 503;
-            } catch (IOException e) {
-                return false;
-            }
-        });
-    }
-
-    @Test
-    void theClientPortRespondsWith503WhileAutopilotWaitsForOtherMembers(@TempDir Path data) throws Exception {
-        int port = freePort();
-        var peerUrl = "http://" + UNUSED_LOOPBACK + ":" + freePort();
-        var config = withClientUrls(
-                "http://" + UNUSED_LOOPBACK + ":" + port,
-                "--autopilot",
-                "--data-dir=" + data,
-                "--listen-peer-urls=" + peerUrl,
-                "--initial-advertise-peer-urls=" + peerUrl,
-                "--initial-cluster=s1=" + peerUrl + ",s2=http://" + UNUSED_LOOPBACK + ":" + freePort());
-        var cancelled = new AtomicBoolean();
-        try (var threads = Executors.newVirtualThreadPerTaskExecutor();
-                var http = HttpClient.newHttpClient()) {
-            var startFuture = threads.submit(() -> Standalone.start(
-                    config, new FakeMember(new CompletableFuture<>()), _ -> {}, _ -> {}, cancelled::get));
-            try {
-                awaitStartupResponse(http, port);
-            } finally {
-                cancelled.set(true);
-            }
-            assertThatThrownBy(startFuture::get).hasMessageContaining("stopped while waiting to join a cluster");
-        }
-    }
-
-    @Test
-    void theOnlyMemberOfANewClusterAcceptsConnectionsBeforeItServes() throws Exception {
-        int port = freePort();
-        try (var _ = startMember(
-                        withClientUrls("http://" + UNUSED_LOOPBACK + ":" + port),
-                        new FakeMember(new CompletableFuture<>()),
-                        _ -> {},
-                        _ -> {});
-                var socket = new Socket(UNUSED_LOOPBACK, port)) {
-            assertThat(socket.isConnected()).isTrue();
-        }
-    }
-
-    @Test
-    void aMemberThatIsClosedBeforeItServesReleasesItsClientPort() throws Exception {
-        var member = new FakeMember(new CompletableFuture<>());
-        int port = freePort();
-        startMember(withClientUrls("http://" + UNUSED_LOOPBACK + ":" + port), member, _ -> {}, _ -> {})
-                .close();
-        member.ready.complete(null);
-        try (var socket = new ServerSocket(port, 1, InetAddress.ofLiteral(UNUSED_LOOPBACK))) {
-            assertThat(socket.isBound()).isTrue();
-        }
-    }
-
-    @Test
-    void anEmbeddedSingleMemberAcceptsConnectionsWhenItsStartReturns(@TempDir Path data) throws Exception {
-        int port = freePort();
-        var config = Config.ofFlags(
-                "--data-dir=" + data,
-                "--listen-peer-urls=http://127.0.0.1:0",
-                "--listen-client-urls=http://" + UNUSED_LOOPBACK + ":" + port,
-                "--advertise-client-urls=http://" + UNUSED_LOOPBACK + ":" + port);
-        try (var _ = Cetera.start(config, _ -> {});
-                var socket = new Socket(UNUSED_LOOPBACK, port)) {
-            assertThat(socket.isConnected()).isTrue();
-        }
-    }
-
-    private static Cetera startMember(
-            Config config, NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> onExit)
-            throws IOException {
-        return Standalone.start(config, factory, logLevel, onExit, () -> false);
     }
 }
