@@ -3,6 +3,7 @@ package dev.cetera.launcher;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import dev.cetera.logs.LogLines;
 import dev.cetera.logs.LogOutput;
 import dev.cetera.logs.Logs;
 import io.netty.bootstrap.Bootstrap;
@@ -166,11 +167,14 @@ final class SystemdNotifierTest {
     }
 
     @Test
-    void missingNotifySocketIsNotFatal() {
-        SystemdNotifier.of(Map.of("NOTIFY_SOCKET", dir.resolve("nosuch").toString()))
-                .notifyReady();
-        SystemdNotifier.of(Map.of()).notifyReady();
-        assertThat(datagrams).isEmpty();
+    void unreachableNotifySocketIsLoggedAndUnsetOneIsIgnored() {
+        var socket = dir.resolve("nosuch").toString();
+        try (var log = new LogLines("etcdmain")) {
+            SystemdNotifier.of(Map.of("NOTIFY_SOCKET", socket)).notifyReady();
+            SystemdNotifier.of(Map.of()).notifyReady();
+            assertThat(log.lines)
+                    .containsExactly("failed to notify systemd for readiness: " + socket + " cannot be reached");
+        }
     }
 
     @Test

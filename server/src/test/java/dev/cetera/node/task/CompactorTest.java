@@ -113,10 +113,10 @@ final class CompactorTest {
     }
 
     @Test
-    void periodShorterThanATickCompactsInRevisionOrder() {
-        assertThat(compactionsDuring(periodic("NANOSECONDS", 5), 5))
+    void periodShorterThanATickCompactsOnEveryTickToTheOldestSample() {
+        assertThat(compactionsDuring(periodic("NANOSECONDS", 5), 9))
                 .extracting(Compaction::revision)
-                .isSorted();
+                .containsExactly(1L, 1L, 1L, 1L, 1L, 1L, 2L, 3L);
     }
 
     @Test
