@@ -52,7 +52,11 @@ public final class Snapshot extends InputStream {
 
     private void openStream(@Nullable StreamCall<?, ?> failedStream) {
         attempts++;
-        stream = calls.open(MaintenanceGrpc.getSnapshotMethod(), failedStream, new ResponseListener());
+        var openedStream = calls.open(MaintenanceGrpc.getSnapshotMethod(), failedStream, new ResponseListener());
+        stream = openedStream;
+        if (canceled) { // a concurrent close may have seen only the failed stream
+            openedStream.cancel();
+        }
     }
 
     /// Returns the number of bytes still to come, as of the data read so far, or -1 before any data has arrived. The
