@@ -429,7 +429,8 @@ final class Log {
 
     void appliedTo(long index) {
         if (index > applying) {
-            throw new IllegalStateException("applied " + index + " before it was handed out, handed is " + applying);
+            throw new IllegalStateException(
+                    "applied " + index + " before it was returned for applying, applying is " + applying);
         }
         applied = Math.max(applied, index);
     }

@@ -115,7 +115,7 @@ final class WriteTracker {
 
     void onPersisted(Persisted token) {
         if (token.sequence() > lastIssuedSequence) {
-            throw new IllegalStateException(token + " was never handed out, the last write was " + lastIssuedSequence);
+            throw new IllegalStateException(token + " was never issued, the last write was " + lastIssuedSequence);
         }
         while (!outstanding.isEmpty() && outstanding.getFirst().sequence <= token.sequence()) {
             var write = outstanding.removeFirst();

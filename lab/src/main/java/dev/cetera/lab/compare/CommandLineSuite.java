@@ -38,7 +38,7 @@ final class CommandLineSuite {
         long start = System.nanoTime();
         int exitCode = builder.start().waitFor();
         if (exitCode != 0) {
-            throw new IOException(builder.command().getFirst() + " ended with exit code " + exitCode);
+            throw new IOException(builder.command().getFirst() + " exited with code " + exitCode);
         }
         return (System.nanoTime() - start) / 1e9;
     }

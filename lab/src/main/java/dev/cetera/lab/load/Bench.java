@@ -213,11 +213,12 @@ public final class Bench implements Callable<Integer> {
 
     private void validateOptions() {
         if (!endpoints.isEmpty() && serverOptions.hasSecondServer()) {
-            throw new IllegalArgumentException("--against starts both servers itself; it does not go with --endpoints");
+            throw new IllegalArgumentException(
+                    "--against starts both servers itself; it cannot be used with --endpoints");
         }
         if (!endpoints.isEmpty() && tls) {
             throw new IllegalArgumentException(
-                    "--tls generates the server's certificates; it does not go with --endpoints");
+                    "--tls generates the server's certificates; it cannot be used with --endpoints");
         }
         if (plot != null && !serverOptions.hasSecondServer()) {
             throw new IllegalArgumentException("--plot: expected --against as well");

@@ -86,7 +86,7 @@ final class CapacityRun {
         if (peakBytes.get() > options.boundBytes()) {
             failure = "out of memory";
         } else if (cluster.running().size() < pids.size()) {
-            failure = "a member ended";
+            failure = "a member exited";
             cluster.members().stream().filter(candidate -> !candidate.isAlive()).forEach(CapacityRun::printLog);
         }
         double seconds = (System.nanoTime() - start) / 1e9;

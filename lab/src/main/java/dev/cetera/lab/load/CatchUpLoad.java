@@ -62,7 +62,7 @@ final class CatchUpLoad implements Load {
             var writeMeter = new Meter(settings.historyRevisions(), scheduler);
             try (Load puts = Workload.PUT.open(settings, connections, writeMeter)) {
                 puts.start();
-                Await.await(settings.historyRevisions() + " puts are made", WRITE_TIMEOUT, puts::isIdle);
+                Await.await(settings.historyRevisions() + " puts are done", WRITE_TIMEOUT, puts::isIdle);
             }
             if (!writeMeter.errors().isEmpty()) {
                 throw new IllegalStateException("the history could not be written: " + writeMeter.errors());
@@ -126,7 +126,7 @@ final class CatchUpLoad implements Load {
             receivedEvents += events;
             if (receivedEvents >= historyEvents || meter.isStopped()) {
                 finished = true;
-                stream.cancel("the present is reached", null);
+                stream.cancel("caught up", null);
                 new Watcher(number).begin();
             }
         }

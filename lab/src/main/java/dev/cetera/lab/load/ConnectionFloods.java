@@ -49,7 +49,7 @@ final class ConnectionFloods {
     void sendSlowly(int clients) throws IOException, InterruptedException {
         try (var sockets = new Sockets(endpoints.getFirst(), clients, progress)) {
             int closedCount = SlowLoris.run(sockets, seconds);
-            progress.println("  the server has cut off " + closedCount + " of " + sockets.count());
+            progress.println("  the server closed " + closedCount + " of " + sockets.count());
         }
     }
 
@@ -64,10 +64,10 @@ final class ConnectionFloods {
                 load.start();
                 Stopwatch.sleep(seconds);
                 meter.stop();
-                Await.await("the crowd has its answers and events", Load.DRAIN_TIMEOUT, load::isIdle);
+                Await.await("all responses and events are received", Load.DRAIN_TIMEOUT, load::isIdle);
             }
             if (!meter.errors().isEmpty()) {
-                progress.println("  the crowd was refused: " + meter.errors());
+                progress.println("  requests failed: " + meter.errors());
             }
         }
     }

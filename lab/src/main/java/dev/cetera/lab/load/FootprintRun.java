@@ -88,12 +88,12 @@ final class FootprintRun {
     // Phases
 
     private void measureEmpty() throws IOException, InterruptedException {
-        add("start with nothing, s", start(member, dataset.get(0), _ -> true));
-        addSettledMemory("with nothing", member);
+        add("start with no keys, s", start(member, dataset.get(0), _ -> true));
+        addSettledMemory("with no keys", member);
         if (options.phases.contains(Phase.RESTART) || options.phases.contains(Phase.KILL)) {
             // The baseline of the later starts. Unlike the first, it includes no bootstrap and no warm-up of the lab.
             member.terminate();
-            add("restart with nothing, s", start(member, dataset.get(0), _ -> true));
+            add("restart with no keys, s", start(member, dataset.get(0), _ -> true));
         }
     }
 
@@ -110,8 +110,8 @@ final class FootprintRun {
     }
 
     private void requests() throws IOException {
-        add("processor per warm put, us", medianMicros(dataset::randomPut));
-        add("processor per warm get, us", medianMicros(dataset::randomGet));
+        add("CPU per warm put, us", medianMicros(dataset::randomPut));
+        add("CPU per warm get, us", medianMicros(dataset::randomGet));
     }
 
     private double medianMicros(Function<SplittableRandom, Request> requests) throws IOException {
@@ -151,8 +151,8 @@ final class FootprintRun {
             }
         }
         add("compaction of 1,000 overwrites, s", median(seconds));
-        add("  processor, s", median(cpu));
-        add("  processor above idle, s", median(cpuAboveIdle));
+        add("  CPU, s", median(cpu));
+        add("  CPU above idle, s", median(cpuAboveIdle));
     }
 
     private void restart() throws IOException, InterruptedException {
@@ -176,7 +176,7 @@ final class FootprintRun {
         }
         double puts = (double) COMPACTIONS_AMONG_OVERWRITES * putsPerCompaction;
         add("written to disk per put, bytes", (DiskFigures.writtenBytes(member.dataDir()) - writtenBefore) / puts);
-        add("processor per put, us", (cpuSeconds() - cpuBefore) * 1e6 / puts);
+        add("CPU per put, us", (cpuSeconds() - cpuBefore) * 1e6 / puts);
         addSettledMemory("after the overwrites", member);
         addFiles("after the overwrites");
     }

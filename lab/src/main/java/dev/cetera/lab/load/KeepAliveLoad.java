@@ -57,7 +57,7 @@ final class KeepAliveLoad implements Load {
                     LeaseRevokeRequest.newBuilder().setID(clients.get(i).lease).build();
             var response = LeaseGrpc.newBlockingStub(connections.channel(i)).leaseRevoke(revoke);
             if (!response.hasHeader()) {
-                throw new IllegalStateException("the answer to a lease's revocation has no header");
+                throw new IllegalStateException("the LeaseRevoke response has no header");
             }
         }
     }

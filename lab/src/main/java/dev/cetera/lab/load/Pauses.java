@@ -248,7 +248,7 @@ public final class Pauses implements Callable<Integer> {
             });
             if (!skipRelease) {
                 measureDuring(
-                        "the old file goes",
+                        "old file is released",
                         () -> Await.await("the old file is gone", WAIT_TIMEOUT, () -> !holdsOldFile()));
             }
             measureDuring("compaction", () -> compact(channel));
@@ -269,7 +269,7 @@ public final class Pauses implements Callable<Integer> {
             measureDuring(clients + " clients put", () -> connectionFloods.put(clients));
             measureDuring(watchers + " watchers", () -> connectionFloods.watch(watchers));
             int idleClients = Sockets.capByFileLimit(sockets, progress);
-            measureDuring(idleClients + " silent clients", () -> connectionFloods.holdIdleConnections(idleClients));
+            measureDuring(idleClients + " idle clients", () -> connectionFloods.holdIdleConnections(idleClients));
             measureDuring(slowClients + " slow clients", () -> connectionFloods.sendSlowly(slowClients));
         }
 

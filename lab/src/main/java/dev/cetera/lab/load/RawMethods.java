@@ -56,7 +56,7 @@ final class RawMethods {
     private static final class Size implements Marshaller<Integer> {
         @Override
         public InputStream stream(Integer size) {
-            throw new IllegalStateException("a size is only received");
+            throw new IllegalStateException("this marshaller only parses responses");
         }
 
         @Override

@@ -71,7 +71,7 @@ public final class ServerOptions {
         if (server.equals(against)) {
             throw new ParameterException(
                     Objects.requireNonNull(command).commandLine(),
-                    "--against " + against + ": expected another program than --server");
+                    "--against " + against + ": expected a different program from --server");
         }
         var programs = new ArrayList<>(List.of(programResolver.apply(server)));
         if (against != null) {

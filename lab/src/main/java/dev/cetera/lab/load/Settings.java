@@ -40,7 +40,7 @@ record Settings(
         atLeast("--history", historyRevisions, 1);
         if (keySize < 16 && keys > 1L << (4 * keySize)) {
             throw new IllegalArgumentException(
-                    "--keys " + keys + ": keys of " + keySize + " hexadecimal digits are fewer");
+                    "--keys " + keys + ": too many for keys of " + keySize + " hexadecimal digits");
         }
         if (listKeys > keys) {
             throw new IllegalArgumentException("--list-keys " + listKeys + ": expected at most --keys, " + keys);

@@ -33,7 +33,7 @@ final class Sockets implements AutoCloseable {
                 open.add(connect(endpoint, i));
             }
         } catch (SocketTimeoutException _) {
-            progress.println("  the server lets in " + open.size() + " connections of " + count);
+            progress.println("  the server accepted " + open.size() + " of " + count + " connections");
         } catch (IOException e) {
             close();
             throw e;

@@ -127,7 +127,7 @@ final class Trial {
         long deadlineNanos = System.nanoTime() + timeout.toNanos();
         while (!load.isIdle()) {
             if (System.nanoTime() - deadlineNanos > 0) {
-                meter.recordError("clients still without an answer " + timeout.toSeconds() + " s after the end");
+                meter.recordError("clients still without a response " + timeout.toSeconds() + " s after the end");
                 return;
             }
             TimeUnit.MILLISECONDS.sleep(5);

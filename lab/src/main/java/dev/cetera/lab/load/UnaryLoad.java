@@ -133,7 +133,7 @@ final class UnaryLoad implements Load {
                     meter.recordFailure(status);
                     meter.retryAfterError(Client.this::next);
                 } else if (size < minSize) {
-                    meter.recordFailure("answer of " + size + " bytes where at least " + minSize + " were due");
+                    meter.recordFailure("response of " + size + " bytes, expected at least " + minSize);
                     meter.retryAfterError(Client.this::next);
                 } else {
                     meter.recordLatency(System.nanoTime() - dueNanos);

@@ -117,7 +117,7 @@ final class WatchLoad implements Load {
                 return offset;
             }
         }
-        throw new IllegalStateException("the mark is not in the request");
+        throw new IllegalStateException("the placeholder is not in the request");
     }
 
     /// A client with one put in flight at a time.

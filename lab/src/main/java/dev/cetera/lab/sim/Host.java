@@ -432,7 +432,7 @@ final class Host implements SimChannel.Target {
             return; // expected
         }
         bootstrapped.close();
-        throw environment.violation(name + " has lost its disk, and begins again as if it had never run");
+        throw environment.violation(name + " has lost its disk and bootstraps as a new member");
     }
 
     private List<String> snapshotFiles() throws IOException {
@@ -527,7 +527,7 @@ final class Host implements SimChannel.Target {
         try {
             leaving.close();
         } catch (IOException | SimulatedCrash e) {
-            trace.add(name, "fails as it leaves:", String.valueOf(e.getMessage()));
+            trace.add(name, "fails during shutdown:", String.valueOf(e.getMessage()));
         }
         scheduler.finish(backgroundThread);
     }
@@ -547,7 +547,7 @@ final class Host implements SimChannel.Target {
                 });
             }
             default -> {
-                var failure = environment.violation(name + " can't go on: " + error);
+                var failure = environment.violation(name + " cannot continue: " + error);
                 failure.initCause(error);
                 throw failure;
             }
@@ -560,7 +560,7 @@ final class Host implements SimChannel.Target {
         if (!failing && engine != null && !scheduler.hasLongWork()) {
             for (var path : disk.failedSyncs()) {
                 if (path.startsWith(WAL_DIR) || path.endsWith("db")) {
-                    throw environment.violation(name + " goes on after a failed sync of " + path);
+                    throw environment.violation(name + " continues after a failed sync of " + path);
                 }
             }
         }
@@ -589,7 +589,7 @@ final class Host implements SimChannel.Target {
 
     /// Makes the member report wrong hashes from now on.
     void reportWrongHashes() {
-        trace.add(name, "seems to have other keys");
+        trace.add(name, "reports wrong hashes");
         reportsWrongHash = true;
     }
 

@@ -99,7 +99,7 @@ final class HostFaults {
 
     /// Exhausts the memory budget for large responses for a while.
     void exhaustResponseMemory(long nanos) {
-        trace.add(host.name, "has no room for long answers");
+        trace.add(host.name, "has no memory for large responses");
         var budget = host.engine().machine().responseBudget();
         long totalBytes = 0;
         for (long bytes = 1L << 40; bytes > 0; bytes >>= 1) {
@@ -126,7 +126,7 @@ final class HostFaults {
         host.losePower();
         corruptFile = BitFlips.flipInWalOrSnapshot(host.disk(), random);
         if (corruptFile != null) {
-            trace.add(host.name, "has a bit turned over in", corruptFile.toString());
+            trace.add(host.name, "has a flipped bit in", corruptFile.toString());
         }
     }
 
@@ -242,7 +242,7 @@ final class HostFaults {
         if (corruptIndexFile != null && IndexFaults.reportsCorruption(error, corruptIndexFile)) {
             environment.countIndexEvent("stop at a flipped bit");
         } else if (!environment.isRepairable(host, error) && !expected) {
-            var failure = environment.violation(host.name + " stops, and its disk is well: " + error);
+            var failure = environment.violation(host.name + " stops without a disk fault: " + error);
             failure.initCause(error);
             throw failure;
         }

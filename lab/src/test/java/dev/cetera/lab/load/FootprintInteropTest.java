@@ -17,9 +17,9 @@ class FootprintInteropTest {
         var figures = figures(dir, "--overwrites=1000", "--watchers=20", "--sockets=20", "--log-entries=500");
         assertThat(figures)
                 .containsKeys(
-                        "start with nothing, s",
-                        "restart with nothing, s",
-                        "memory with nothing, MB",
+                        "start with no keys, s",
+                        "restart with no keys, s",
+                        "memory with no keys, MB",
                         "fill: longest put, ms",
                         "memory with the keys, MB",
                         "file with the keys, MB",
@@ -28,7 +28,7 @@ class FootprintInteropTest {
                         "start with the keys, s",
                         "memory after that start, MB",
                         "written to disk per put, bytes",
-                        "processor per put, us",
+                        "CPU per put, us",
                         "memory after the overwrites, MB",
                         "file after the overwrites, MB",
                         "memory with watchers, MB",
@@ -49,10 +49,10 @@ class FootprintInteropTest {
                 "--rounds=1");
         assertThat(figures)
                 .containsKeys(
-                        "processor per warm put, us",
-                        "processor per warm get, us",
+                        "CPU per warm put, us",
+                        "CPU per warm get, us",
                         "compaction of 1,000 overwrites, s",
-                        "processor above idle, s",
+                        "CPU above idle, s",
                         "large compaction: longest put, ms",
                         "defragmentation: longest get, ms")
                 .doesNotContainKeys("start with the keys, s", "start after a kill, s");
@@ -73,7 +73,7 @@ class FootprintInteropTest {
                 assertThat(value).as(title).isBetween(20.0, 20_000.0);
             } else if (title.startsWith("file")) {
                 assertThat(value).as(title).isBetween(0.01, 1000.0);
-            } else if (title.startsWith("processor per")) {
+            } else if (title.startsWith("CPU per")) {
                 assertThat(value).as(title).isBetween(1.0, 100_000.0);
             } else {
                 // A step can be too short to measure, and a file system in memory writes nothing to any disk.

@@ -18,13 +18,13 @@ class PausesInteropTest {
             "watcher catches up",
             "snapshot",
             "defragment",
-            "the old file goes",
+            "old file is released",
             "compaction",
             "the file shrinks",
             "3 full lists",
             "40 clients put",
             "30 watchers",
-            "20 silent clients",
+            "20 idle clients",
             "10 slow clients");
 
     @Test

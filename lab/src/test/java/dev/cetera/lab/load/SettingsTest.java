@@ -15,7 +15,7 @@ class SettingsTest {
         assertThatThrownBy(() -> settings(0, 8, 100, 10)).hasMessage("--clients 0: expected at least 1");
         assertThatThrownBy(() -> settings(1, 3, 100, 10)).hasMessage("--key-size 3: expected at least 4");
         assertThatThrownBy(() -> settings(1, 4, 100_000, 10))
-                .hasMessage("--keys 100000: keys of 4 hexadecimal digits are fewer");
+                .hasMessage("--keys 100000: too many for keys of 4 hexadecimal digits");
         assertThatThrownBy(() -> settings(1, 8, 5, 10)).hasMessage("--list-keys 10: expected at most --keys, 5");
     }
 
@@ -27,7 +27,8 @@ class SettingsTest {
                 .startsWith("workload put@many: expected a number of clients after the at sign");
         assertThat(usageError("put@0")).startsWith("--clients 0: expected at least 1");
         assertThat(usageError("--endpoints", "nowhere")).startsWith("endpoint nowhere: expected host:port");
-        assertThat(usageError("--server", "etcd", "--against", "etcd")).startsWith("--against etcd: expected another");
+        assertThat(usageError("--server", "etcd", "--against", "etcd"))
+                .startsWith("--against etcd: expected a different");
     }
 
     private static String usageError(String... arguments) {
