@@ -155,6 +155,7 @@ public final class Snapshot extends InputStream {
 
         @Override
         public void onMessage(StreamCall<SnapshotRequest, SnapshotResponse> sourceStream, SnapshotResponse response) {
+            stream = sourceStream; // the first response can arrive before openStream has stored it
             hasReceivedData = true;
             remainingBytes = response.getRemainingBytes();
             if (!response.getVersion().isEmpty()) {
