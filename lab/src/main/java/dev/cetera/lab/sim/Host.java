@@ -290,15 +290,6 @@ final class Host implements SimChannel.Target {
         return incarnationCount;
     }
 
-    /// Runs the invariant checks on this member now.
-    void inspect() {
-        try {
-            environment.onStep(this);
-        } catch (IOException e) {
-            throw environment.violation(name + " has files that can't be read: " + e);
-        }
-    }
-
     // Lifecycle
 
     /// Replaces the configuration.
@@ -486,12 +477,6 @@ final class Host implements SimChannel.Target {
         trace.add(name, "is killed");
         disk = diskDecorator.apply(disk.kill());
         clearProcessState();
-    }
-
-    /// Stops the process and replaces its disk with an empty one.
-    void loseDisk() {
-        trace.add(name, "loses its disk");
-        replaceDisk(new FakeDisk(random.nextLong()));
     }
 
     /// Stops the process and replaces its disk. The host can start again even if its member was removed.

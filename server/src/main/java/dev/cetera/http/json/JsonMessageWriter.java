@@ -41,9 +41,8 @@ final class JsonMessageWriter {
     /// Creates a writer for one message.
     ///
     /// @param firstChunk the first chunk of the message, encoded as the services do: fields in order, without
-    ///     duplicates
-            ///     or default values
-            JsonMessageWriter(Descriptor type, byte[] firstChunk) {
+    ///     duplicates or default values
+    JsonMessageWriter(Descriptor type, byte[] firstChunk) {
         openMessages.push(new OpenMessage(new Fields(type), Long.MAX_VALUE));
         chunkBytes = firstChunk.length;
         in = newInput(firstChunk);
