@@ -32,7 +32,7 @@ public final class ReloadingFiles<T> {
         default void reloaded() {}
 
         /// Called once for each change of the files and each distinct error message.
-        void e(Exception error);
+        void onError(Exception error);
     }
 
     /// Detects a change without reading the file: replacing it changes the file key, and writing to it changes
@@ -102,7 +102,7 @@ public final class ReloadingFiles<T> {
         } catch (Exception e) {
             var reason = String.valueOf(e.getMessage());
             if (!reason.equals(lastError)) {
-                listener.e(e);
+                listener.onError(e);
             }
             lastError = reason;
             lastFailureNanos = nanoClock.getAsLong();

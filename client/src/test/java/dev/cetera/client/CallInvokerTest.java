@@ -11,7 +11,7 @@ import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -46,14 +46,14 @@ class CallInvokerTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private FakeMember member() throws IOException {
-        return evidence.closing(new FakeMember(1));
+        return scope.closing(new FakeMember(1));
     }
 
     private Client client(FakeMember... members) {
-        return evidence.closing(builder(members).connect());
+        return scope.closing(builder(members).connect());
     }
 
     private static ClientBuilder builder(FakeMember... members) {
@@ -75,7 +75,7 @@ class CallInvokerTest {
     void outOfMemoryWhileParsingResponseIsNotRetried() throws IOException {
         var member = member();
         var channel = member.newChannel();
-        evidence.closing(channel::shutdownNow);
+        scope.closing(channel::shutdownNow);
         var range = KVGrpc.getRangeMethod();
         var future = client(member)
                 .invokerFor(channel, CallOptions.DEFAULT)
@@ -128,7 +128,7 @@ class CallInvokerTest {
     void writeFailsOverWhenFirstEndpointIsDown() throws IOException {
         int closedPort = freePort();
         var member = member();
-        var client = evidence.closing(Client.connect("http://127.0.0.1:" + closedPort, member.endpoint()));
+        var client = scope.closing(Client.connect("http://127.0.0.1:" + closedPort, member.endpoint()));
         for (int i = 0; i < 4; i++) {
             client.kv().within(TIMEOUT).put("a", "1");
         }
@@ -140,9 +140,9 @@ class CallInvokerTest {
     @Test
     void writeQueuedOnConnectionClosedByKeepAliveIsNotRetried() throws IOException {
         var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        var member = evidence.closing(
+        var member = scope.closing(
                 new FakeMember(1, false, NettyServerBuilder.forAddress(address).maxConcurrentCallsPerConnection(1)));
-        var client = evidence.closing(builder(member)
+        var client = scope.closing(builder(member)
                 .keepAlive(Duration.ofMillis(200), Duration.ofMillis(200))
                 .connect());
         member.unresponsive.set(true);
@@ -159,7 +159,7 @@ class CallInvokerTest {
     @Test
     void callsAreBalancedRoundRobin() throws IOException {
         var first = member();
-        var second = evidence.closing(new FakeMember(2));
+        var second = scope.closing(new FakeMember(2));
         var client = client(first, second);
         Await.await("both connected", TIMEOUT, () -> client.connectedEndpoints().size() == 2);
         for (int i = 0; i < 10; i++) {
@@ -172,7 +172,7 @@ class CallInvokerTest {
     @Test
     void inFlightCallCompletesAfterItsEndpointIsRemoved() throws Exception {
         var first = member();
-        var second = evidence.closing(new FakeMember(2));
+        var second = scope.closing(new FakeMember(2));
         first.blockPuts.set(true);
         var client = client(first);
         var pending = client.kv().async().put("a", "1");
@@ -186,8 +186,8 @@ class CallInvokerTest {
     @Test
     void callsFailOverFromHungMember() throws IOException {
         var hung = member();
-        var healthy = evidence.closing(new FakeMember(2));
-        var client = evidence.closing(builder(hung, healthy)
+        var healthy = scope.closing(new FakeMember(2));
+        var client = scope.closing(builder(hung, healthy)
                 .keepAlive(Duration.ofMillis(200), Duration.ofMillis(200))
                 .connect());
         Await.await("both connected", TIMEOUT, () -> client.connectedEndpoints().size() == 2);
@@ -200,7 +200,7 @@ class CallInvokerTest {
     @Test
     void keepAliveDetectsHungMemberWhileOtherCallsTimeOut() throws Exception {
         var hung = member();
-        var client = evidence.closing(builder(hung)
+        var client = scope.closing(builder(hung)
                 .keepAlive(Duration.ofMillis(500), Duration.ofMillis(500))
                 .connect());
         hung.unresponsive.set(true);
@@ -216,7 +216,7 @@ class CallInvokerTest {
     @Test
     void keepAliveDetectsHungMemberWhenEveryCallTimesOutEarly() throws Exception {
         var hung = member();
-        var client = evidence.closing(builder(hung)
+        var client = scope.closing(builder(hung)
                 .keepAlive(Duration.ofMillis(500), Duration.ofMillis(500))
                 .connect());
         client.kv().get("a");
@@ -233,7 +233,7 @@ class CallInvokerTest {
     void rejectedTokenIsRenewedOnceForAllCalls() throws IOException {
         var member = member();
         member.validToken = "first";
-        var client = evidence.closing(builder(member).login("root", "right").connect());
+        var client = scope.closing(builder(member).login("root", "right").connect());
         assertThat(member.logins).hasValue(1);
         member.validToken = "second";
         client.kv().put("a", "1");
@@ -245,7 +245,7 @@ class CallInvokerTest {
     void tokenRejectedOnStreamIsRenewed() throws Exception {
         var member = member();
         member.validToken = "first";
-        var client = evidence.closing(builder(member).login("root", "right").connect());
+        var client = scope.closing(builder(member).login("root", "right").connect());
         member.validToken = "second";
         assertThat(client.lease().keepAliveOnce(5).id()).isEqualTo(5);
         member.validToken = "third";
@@ -275,7 +275,7 @@ class CallInvokerTest {
         });
         var config =
                 Client.builder().endpoints("127.0.0.1:1").login("root", "right").config();
-        var client = evidence.closing(new Client(config, ClientExecutor.newCachedPool()));
+        var client = scope.closing(new Client(config, ClientExecutor.newCachedPool()));
         var kv = KV.over(new RemoteKV(client.invokerFor(channel, CallOptions.DEFAULT)));
         Context.ROOT.withValue(Context.key("of"), "a request").run(() -> kv.get("k"));
         assertThat(contexts).containsEntry("etcdserverpb.Auth/Authenticate", Context.ROOT);
@@ -285,7 +285,7 @@ class CallInvokerTest {
     @Test
     void maintenanceCallReauthenticatesOnEmptyUserError() throws IOException {
         var member = member();
-        var client = evidence.closing(builder(member).login("root", "right").connect());
+        var client = scope.closing(builder(member).login("root", "right").connect());
         assertThat(member.logins).hasValue(1);
         member.nextErrors.add(Refusal.RAW_USER_EMPTY.status());
         assertThat(client.maintenance().status(member.endpoint()).version()).isEqualTo(member.version);
@@ -304,7 +304,7 @@ class CallInvokerTest {
     @Test
     void credentialsAreIgnoredWhenAuthIsDisabled() throws IOException {
         var member = member();
-        var client = evidence.closing(builder(member).login("root", "any").connect());
+        var client = scope.closing(builder(member).login("root", "any").connect());
         client.kv().put("a", "1");
         assertThat(member.callCount("Put")).isEqualTo(1);
     }
@@ -380,7 +380,7 @@ class CallInvokerTest {
         var member = member();
         member.nextErrors.add(Status.UNAVAILABLE);
         var observedCalls = new HashSet<String>();
-        var client = evidence.closing(builder(member)
+        var client = scope.closing(builder(member)
                 .observer((method, endpoint, outcome, elapsed, attempts) ->
                         observedCalls.add(method + " " + endpoint + " " + outcome + " " + attempts))
                 .connect());
@@ -390,7 +390,7 @@ class CallInvokerTest {
 
     @Test
     void throwingObserverDoesNotFailTheCall() throws IOException {
-        var client = evidence.closing(builder(member())
+        var client = scope.closing(builder(member())
                 .observer((method, endpoint, outcome, elapsed, attempts) -> {
                     throw new IllegalStateException("injected by the test");
                 })
@@ -402,7 +402,7 @@ class CallInvokerTest {
     void throwingMetadataSupplierFailsUnaryCallButStreamRetries() throws Exception {
         var member = member();
         var supplierCalls = new AtomicInteger();
-        var client = evidence.closing(builder(member)
+        var client = scope.closing(builder(member)
                 .metadata(() -> {
                     if (supplierCalls.incrementAndGet() <= 2) {
                         throw SneakyThrow.ioException();
@@ -421,7 +421,7 @@ class CallInvokerTest {
     void throwingInterceptorFailsUnaryCallButStreamRetries() throws Exception {
         var member = member();
         var channel = member.newChannel();
-        evidence.closing(channel::shutdownNow);
+        scope.closing(channel::shutdownNow);
         var calls = client(member)
                 .invokerFor(
                         ClientInterceptors.intercept(channel, new FailFirstTwoCallsInterceptor()), CallOptions.DEFAULT);

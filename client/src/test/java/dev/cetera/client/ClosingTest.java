@@ -6,7 +6,7 @@ import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import io.grpc.Status;
 import java.io.IOException;
 import java.time.Duration;
@@ -24,13 +24,13 @@ class ClosingTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void closeFailsCallsInRetryBackoff() throws IOException {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         member.nextErrors.addAll(Collections.nCopies(2000, Status.UNAVAILABLE));
-        var client = evidence.closing(Client.connect(member.endpoint()));
+        var client = scope.closing(Client.connect(member.endpoint()));
         var calls = IntStream.range(0, 20)
                 .mapToObj(i -> client.kv().async().get("a"))
                 .toList();
@@ -41,8 +41,8 @@ class ClosingTest {
 
     @RepeatedTest(10)
     void callsStartedDuringCloseFailWithClosedException() throws IOException {
-        var member = evidence.closing(new FakeMember(1));
-        var client = evidence.closing(Client.connect(member.endpoint()));
+        var member = scope.closing(new FakeMember(1));
+        var client = scope.closing(Client.connect(member.endpoint()));
         var writers = IntStream.range(0, 3)
                 .mapToObj(i -> CompletableFuture.runAsync(
                         () -> {
@@ -59,9 +59,9 @@ class ClosingTest {
 
     @Test
     void closeEndsCallsOnApplicationChannelButKeepsItOpen() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         member.keepAliveTtl.set(60);
-        var client = evidence.closing(Client.connect(member.endpoint()));
+        var client = scope.closing(Client.connect(member.endpoint()));
         var channel = member.newChannel();
         try {
             var watchEnd = new CompletableFuture<EtcdException>();

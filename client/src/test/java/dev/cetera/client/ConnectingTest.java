@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.DnsServer;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollIoHandler;
@@ -28,30 +28,30 @@ class ConnectingTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void connectDoesNotBlockByDefault() throws IOException {
-        var client = evidence.closing(Client.connect("127.0.0.1:1"));
+        var client = scope.closing(Client.connect("127.0.0.1:1"));
         assertThat(client.connectedEndpoints()).isEmpty();
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         client.endpoints(List.of(member.endpoint()));
         assertThat(client.kv().within(TIMEOUT).get("a").count()).isEqualTo(1);
     }
 
     @Test
     void hostNameThatIsInvalidInUrisIsAccepted() throws IOException {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         // The second is short for 127.0.0.1.
-        var client = evidence.closing(Client.connect("http://a_b:1", "http://127.1:" + member.port()));
+        var client = scope.closing(Client.connect("http://a_b:1", "http://127.1:" + member.port()));
         assertThat(client.kv().within(TIMEOUT).get("a").count()).isEqualTo(1);
     }
 
     @Test
     void syncSkipsInvalidAdvertisedClientUrl() throws IOException {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         member.clientUrls = List.of("http://127.0.0.1:0", member.endpoint());
-        var client = evidence.closing(Client.connect("http://127.0.0.1:1", member.endpoint()));
+        var client = scope.closing(Client.connect("http://127.0.0.1:1", member.endpoint()));
         client.kv().within(TIMEOUT).get("a"); // connects first, because the sync has a short timeout
         assertThat(client.syncEndpoints()).containsExactly(member.endpoint());
         assertThat(client.endpoints()).containsExactly(member.endpoint());
@@ -59,10 +59,10 @@ class ConnectingTest {
 
     @Test
     void syncSkipsLearnerUrls() throws IOException {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         member.clientUrls = List.of(member.endpoint());
         member.learnerUrls = List.of("http://127.0.0.1:1");
-        var client = evidence.closing(Client.connect(member.endpoint()));
+        var client = scope.closing(Client.connect(member.endpoint()));
         client.kv().within(TIMEOUT).get("a"); // connects first, because the sync has a short timeout
         assertThat(client.syncEndpoints()).containsExactly(member.endpoint());
         assertThat(client.endpoints()).containsExactly(member.endpoint());
@@ -93,7 +93,7 @@ class ConnectingTest {
     void httpsEndpointUsesTlsEvenIfFirstEndpointIsHttp() throws IOException {
         try (var serverSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             serverSocket.setSoTimeout((int) TIMEOUT.toMillis());
-            evidence.closing(Client.connect("http://127.0.0.1:1", "https://127.0.0.1:" + serverSocket.getLocalPort()));
+            scope.closing(Client.connect("http://127.0.0.1:1", "https://127.0.0.1:" + serverSocket.getLocalPort()));
             try (var connection = serverSocket.accept()) {
                 connection.setSoTimeout((int) TIMEOUT.toMillis());
                 assertThat(connection.getInputStream().read())
@@ -107,7 +107,7 @@ class ConnectingTest {
     void tcpKeepAliveIsSetOnConnectionToSilentServer() throws IOException {
         try (var serverSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             serverSocket.setSoTimeout((int) TIMEOUT.toMillis());
-            evidence.closing(Client.connect("http://127.0.0.1:" + serverSocket.getLocalPort()));
+            scope.closing(Client.connect("http://127.0.0.1:" + serverSocket.getLocalPort()));
             try (var connection = serverSocket.accept()) {
                 // The client's socket in /proc/net/tcp: its port, and a keepalive timer (02) below 65536 / 100 s.
                 var keepAliveTimerPattern = Pattern.compile(
@@ -143,16 +143,16 @@ class ConnectingTest {
 
     @Test
     void rejectOldClusterRefusesMembersBefore32() throws IOException {
-        var oldMember = evidence.closing(new FakeMember(1));
-        var newMember = evidence.closing(new FakeMember(2));
+        var oldMember = scope.closing(new FakeMember(1));
+        var newMember = scope.closing(new FakeMember(2));
         oldMember.version = "3.1.20";
         var builder = Client.builder()
                 .endpoints(oldMember.endpoint(), newMember.endpoint())
                 .dialTimeout(TIMEOUT);
-        evidence.closing(builder.connect());
+        scope.closing(builder.connect());
         assertThatThrownBy(() -> builder.rejectOldCluster().connect()).hasMessage("etcdclient: old cluster version");
         oldMember.version = "3.2.0";
-        evidence.closing(builder.connect());
+        scope.closing(builder.connect());
     }
 
     @Test

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.api.Refusal;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import io.grpc.Status;
 import java.io.IOException;
 import java.time.Duration;
@@ -20,14 +20,14 @@ class FailoverTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private FakeMember member(long id) throws IOException {
-        return evidence.closing(new FakeMember(id));
+        return scope.closing(new FakeMember(id));
     }
 
     private Client connect(FakeMember... members) {
-        var client = evidence.closing(Client.builder()
+        var client = scope.closing(Client.builder()
                 .endpoints(List.of(members).stream().map(FakeMember::endpoint).toList())
                 .timeout(TIMEOUT)
                 .connect());

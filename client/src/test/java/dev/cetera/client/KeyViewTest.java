@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.WatchResponse;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +22,7 @@ class KeyViewTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private final ScriptedKV scriptedKv = new ScriptedKV();
     private FakeMember member;
@@ -30,12 +30,12 @@ class KeyViewTest {
 
     @BeforeEach
     void start() throws Exception {
-        member = evidence.closing(new FakeMember(1));
-        client = evidence.closing(Client.connect(member.endpoint()));
+        member = scope.closing(new FakeMember(1));
+        client = scope.closing(Client.connect(member.endpoint()));
     }
 
     private KeyView openView() {
-        return evidence.closing(KeyView.open(KV.over(scriptedKv), client.watch(), KeyRange.all()));
+        return scope.closing(KeyView.open(KV.over(scriptedKv), client.watch(), KeyRange.all()));
     }
 
     @Test
@@ -90,11 +90,11 @@ class KeyViewTest {
 
     @Test
     void relistDoesNotNeedTheApplicationExecutor() throws Exception {
-        var busyClient = evidence.closing(Client.builder()
+        var busyClient = scope.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .executor(task -> {})
                 .connect());
-        evidence.closing(busyClient.view(KeyRange.all()));
+        scope.closing(busyClient.view(KeyRange.all()));
         var stream = member.watchStreams.poll(30, TimeUnit.SECONDS);
         assertThat(stream).isNotNull();
         rejectAsCompacted(stream);

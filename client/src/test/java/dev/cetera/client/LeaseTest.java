@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -37,12 +37,12 @@ class LeaseTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void leaseIsLostWhenNoRenewalGetsAResponse() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
-        var client = evidence.closing(Client.connect(member.endpoint()));
+        var member = scope.closing(new FakeMember(1));
+        var client = scope.closing(Client.connect(member.endpoint()));
         var grant = client.lease().grant(Duration.ofSeconds(1));
         member.unresponsive.set(true);
         var lossCause = new CompletableFuture<EtcdException>();
@@ -54,8 +54,8 @@ class LeaseTest {
 
     @Test
     void expiredLeaseIsReportedAtNextRenewal() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
-        var client = evidence.closing(Client.connect(member.endpoint()));
+        var member = scope.closing(new FakeMember(1));
+        var client = scope.closing(Client.connect(member.endpoint()));
         var lossCause = new CompletableFuture<EtcdException>();
         client.lease().hold(Duration.ofSeconds(3), lossCause::complete);
         Await.await("a renewal", TIMEOUT, () -> member.callCount("renewal") > 0);
@@ -65,11 +65,11 @@ class LeaseTest {
 
     @Test
     void renewalsFailOverFromUnresponsiveMember() throws Exception {
-        var first = evidence.closing(new FakeMember(1));
-        var second = evidence.closing(new FakeMember(2));
+        var first = scope.closing(new FakeMember(1));
+        var second = scope.closing(new FakeMember(2));
         first.keepAliveTtl.set(6);
         second.keepAliveTtl.set(6);
-        var client = evidence.closing(Client.connect(first.endpoint(), second.endpoint()));
+        var client = scope.closing(Client.connect(first.endpoint(), second.endpoint()));
         Await.await("both connected", TIMEOUT, () -> client.connectedEndpoints().size() == 2);
         var keepAlive = client.lease().hold(Duration.ofSeconds(6), cause -> {});
         Await.await("a renewal", TIMEOUT, () -> first.callCount("renewal") + second.callCount("renewal") > 0);
@@ -82,11 +82,11 @@ class LeaseTest {
 
     @Test
     void shortLeaseFailsOverInTimeDespitePendingLongLeaseRenewal() throws Exception {
-        var first = evidence.closing(new FakeMember(1));
-        var second = evidence.closing(new FakeMember(2));
+        var first = scope.closing(new FakeMember(1));
+        var second = scope.closing(new FakeMember(2));
         first.keepAliveTtl.set(60);
         second.keepAliveTtl.set(60);
-        var client = evidence.closing(Client.connect(first.endpoint(), second.endpoint()));
+        var client = scope.closing(Client.connect(first.endpoint(), second.endpoint()));
         Await.await("both connected", TIMEOUT, () -> client.connectedEndpoints().size() == 2);
         client.lease().keepAlive(4, cause -> {});
         Await.await("a renewal", TIMEOUT, () -> first.callCount("renewal") + second.callCount("renewal") > 0);
@@ -102,10 +102,10 @@ class LeaseTest {
 
     @Test
     void deniedRenewalDoesNotBlockOtherLeases() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         member.keepAliveTtl.set(60);
         member.deniedLeases.add(5L);
-        var client = evidence.closing(Client.connect(member.endpoint()));
+        var client = scope.closing(Client.connect(member.endpoint()));
         client.lease().keepAlive(pastGrant(5, 60, 30), cause -> {});
         var keepAlive = client.lease().keepAlive(pastGrant(6, 60, 30), cause -> {});
         Await.await("a renewal of the other", TIMEOUT, () -> member.callCount("renewal of 6") > 0);
@@ -114,10 +114,10 @@ class LeaseTest {
 
     @Test
     void ttlCountsFromTheSuccessfulGrantAttempt() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         member.nextErrors.add(Status.UNAVAILABLE);
         var lastAttemptNanos = new AtomicLong();
-        var client = evidence.closing(Client.builder()
+        var client = scope.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .metadata(() -> {
                     lastAttemptNanos.set(System.nanoTime());
@@ -137,9 +137,9 @@ class LeaseTest {
 
     @Test
     void keepAliveOnceFailsForExpiredLease() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         member.keepAliveTtl.set(0);
-        var client = evidence.closing(Client.connect(member.endpoint()));
+        var client = scope.closing(Client.connect(member.endpoint()));
         assertThatThrownBy(() -> client.lease().keepAliveOnce(5)).hasMessage("etcdserver: requested lease not found");
         member.keepAliveTtl.set(9);
         assertThat(client.lease().keepAliveOnce(5).ttl()).isEqualTo(9);
@@ -147,10 +147,10 @@ class LeaseTest {
 
     @Test
     void keepAliveOnceCanceledDuringBackoffIsNotRetried() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         member.nextErrors.add(Status.UNAVAILABLE);
         var thread = Executors.newSingleThreadExecutor();
-        evidence.closing(thread::shutdown);
+        scope.closing(thread::shutdown);
         var scheduledRetry = new CompletableFuture<Runnable>();
         Executor executor = task -> {
             if (Thread.currentThread().getName().equals("cetera-client-timer")) {
@@ -159,7 +159,7 @@ class LeaseTest {
                 thread.execute(task);
             }
         };
-        var client = evidence.closing(
+        var client = scope.closing(
                 new Client(Client.builder().endpoints(member.endpoint()).config(), executor));
         var renewal = client.lease().async().keepAliveOnce(5);
         var retryTask = scheduledRetry.get(30, TimeUnit.SECONDS);
@@ -171,15 +171,15 @@ class LeaseTest {
 
     @Test
     void renewalsContinueWhileApplicationExecutorIsBusy() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         var pool = Executors.newFixedThreadPool(1);
-        evidence.closing(pool::shutdown);
+        scope.closing(pool::shutdown);
         member.keepAliveTtl.set(3);
         var client = client(member, pool);
         client.lease().keepAlive(5, cause -> {});
         Await.await("a renewal", TIMEOUT, () -> member.callCount("renewal") > 0);
         var resumeLatch = new CountDownLatch(1);
-        evidence.closing(resumeLatch::countDown);
+        scope.closing(resumeLatch::countDown);
         pool.execute(() -> awaitUninterruptibly(resumeLatch));
         int renewalsBefore = member.callCount("renewal");
         Await.await("more renewals", TIMEOUT, () -> member.callCount("renewal") >= renewalsBefore + 2);
@@ -187,9 +187,9 @@ class LeaseTest {
 
     @Test
     void blockingCallOnSingleThreadExecutorDoesNotDeadlock() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         var pool = Executors.newFixedThreadPool(1);
-        evidence.closing(pool::shutdown);
+        scope.closing(pool::shutdown);
         var client = client(member, pool);
         var future = pool.submit(() -> client.kv().get("a"));
         assertThat(future.get(30, TimeUnit.SECONDS).count()).isEqualTo(1);
@@ -197,11 +197,11 @@ class LeaseTest {
 
     @Test
     void blockedListenerOnCallerRunsExecutorDelaysNoOtherLease() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         var pool = newCallerRunsPool();
-        evidence.closing(pool::shutdown);
+        scope.closing(pool::shutdown);
         var resumeLatch = new CountDownLatch(1);
-        evidence.closing(resumeLatch::countDown);
+        scope.closing(resumeLatch::countDown);
         pool.execute(() -> awaitUninterruptibly(resumeLatch));
         member.keepAliveTtl.set(3);
         var client = client(member, pool);
@@ -212,7 +212,7 @@ class LeaseTest {
 
     @Test
     void listenerRunsEvenIfExecutorRejectsOrDropsTasks() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         member.keepAliveTtl.set(3);
         Executor rejectingExecutor = task -> {
             throw new RejectedExecutionException("injected by the test");
@@ -228,9 +228,9 @@ class LeaseTest {
 
     @Test
     void onLostRunsAfterExecutorDroppedEarlierCallbacks() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         var pool = new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
-        evidence.closing(pool::shutdownNow);
+        scope.closing(pool::shutdownNow);
         pool.execute(() -> awaitUninterruptibly(new CountDownLatch(1)));
         var lossCause = new CompletableFuture<EtcdException>();
         client(member, pool).lease().keepAlive(5, lossCause::complete);
@@ -242,9 +242,9 @@ class LeaseTest {
 
     @Test
     void listenerThrowingCheckedExceptionGetsLaterCallbacks() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         member.keepAliveTtl.set(3);
-        var client = evidence.closing(Client.connect(member.endpoint()));
+        var client = scope.closing(Client.connect(member.endpoint()));
         var renewals = new CountDownLatch(2);
         client.lease().keepAlive(5, renewalListener(() -> {
             renewals.countDown();
@@ -266,10 +266,10 @@ class LeaseTest {
 
     /// @param failure thrown once by the executor
     private void assertRenewalsContinueAfter(Error failure) throws Exception {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         member.keepAliveTtl.set(3);
         var pool = Executors.newCachedThreadPool();
-        evidence.closing(pool::shutdown);
+        scope.closing(pool::shutdown);
         var shouldFail = new AtomicBoolean();
         Executor executor = task -> {
             // The timer thread submits the delayed tasks.
@@ -279,7 +279,7 @@ class LeaseTest {
             }
             pool.execute(task);
         };
-        var client = evidence.closing(
+        var client = scope.closing(
                 new Client(Client.builder().endpoints(member.endpoint()).config(), executor));
         client.lease().keepAlive(5, cause -> {});
         Await.await("a renewal", TIMEOUT, () -> member.callCount("renewal") > 0);
@@ -292,11 +292,11 @@ class LeaseTest {
     /// The close callback can be lost when memory runs out.
     @Test
     void renewalsContinueWhenStreamCloseCallbackIsLost() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         member.nextErrors.add(Status.UNAVAILABLE);
         var channel = member.newChannel();
-        evidence.closing(channel::shutdownNow);
-        var calls = evidence.closing(Client.connect(member.endpoint()))
+        scope.closing(channel::shutdownNow);
+        var calls = scope.closing(Client.connect(member.endpoint()))
                 .invokerFor(
                         ClientInterceptors.intercept(channel, new DropFirstCloseInterceptor()), CallOptions.DEFAULT);
         long requestedNanos = System.nanoTime() - TimeUnit.SECONDS.toNanos(5);
@@ -329,7 +329,7 @@ class LeaseTest {
     }
 
     private Client client(FakeMember member, Executor executor) {
-        return evidence.closing(
+        return scope.closing(
                 Client.builder().endpoints(member.endpoint()).executor(executor).connect());
     }
 
@@ -353,8 +353,8 @@ class LeaseTest {
 
     @Test
     void closingClientReportsLeasesAsLost() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
-        var client = evidence.closing(Client.connect(member.endpoint()));
+        var member = scope.closing(new FakeMember(1));
+        var client = scope.closing(Client.connect(member.endpoint()));
         var lossCause = new CompletableFuture<EtcdException>();
         client.lease().hold(Duration.ofSeconds(60), lossCause::complete);
         client.close();
@@ -363,9 +363,9 @@ class LeaseTest {
 
     @Test
     void blockingDependentOfLostLeaseDelaysNoOtherLease() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         member.keepAliveTtl.set(3);
-        var client = evidence.closing(Client.connect(member.endpoint()));
+        var client = scope.closing(Client.connect(member.endpoint()));
         client.lease().keepAlive(6, cause -> {});
         var expiringLease = client.lease().keepAlive(5, cause -> {});
         var resumeLatch = new CountDownLatch(1);

@@ -2,7 +2,7 @@ package dev.cetera.client;
 
 import dev.cetera.client.naming.NamedServices;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import io.grpc.NameResolver;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
@@ -20,14 +20,14 @@ class NamedServicesTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void resolverRefreshReportsAddressesEvenIfUnchanged() throws IOException {
-        var member = evidence.closing(new FakeMember(1));
-        var services = new NamedServices(evidence.closing(Client.connect(member.endpoint())));
+        var member = scope.closing(new FakeMember(1));
+        var services = new NamedServices(scope.closing(Client.connect(member.endpoint())));
         var resolver = Objects.requireNonNull(services.newNameResolver(URI.create("etcd:///greeter"), resolverArgs()));
-        evidence.closing(resolver::shutdown);
+        scope.closing(resolver::shutdown);
         var resultCount = new AtomicInteger();
         resolver.start(new NameResolver.Listener2() {
             @Override

@@ -13,7 +13,7 @@ import dev.cetera.client.call.CallSettings;
 import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.client.namespace.Namespace;
 import dev.cetera.client.ordering.OrderedKV;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import io.grpc.CallOptions;
 import io.grpc.Status;
 import java.time.Duration;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// Whether a request that ends without a response is reported as possibly applied.
 class RequestOutcomeTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private final ScriptedChannel channel = new ScriptedChannel();
     private final List<Boolean> mayHaveArrived = new CopyOnWriteArrayList<>();
@@ -60,7 +60,7 @@ class RequestOutcomeTest {
     @Test
     void requestReportedNotAppliedIsNeverSentLater() {
         var callOutcome = new CompletableFuture<String>();
-        var client = evidence.closing(unreachableBuilder()
+        var client = scope.closing(unreachableBuilder()
                 .observer((method, endpoint, outcome, elapsed, attempts) -> callOutcome.complete(outcome))
                 .metadata(() -> Map.of("over", callOutcome.join()))
                 .connect());
@@ -75,7 +75,7 @@ class RequestOutcomeTest {
     @Test
     void requestCanceledInFlightMayHaveArrived() {
         // The executor drops all tasks, so no response is delivered.
-        var client = evidence.closing(new Client(unreachableBuilder().config(), task -> {}));
+        var client = scope.closing(new Client(unreachableBuilder().config(), task -> {}));
         read(client).cancel(true);
         assertThat(channel.callCount).hasValue(1);
         assertThat(mayHaveArrived).containsExactly(true);
@@ -85,7 +85,7 @@ class RequestOutcomeTest {
     @Test
     void futureTimeoutCancelsCallBeforeDependentsRun() {
         var outcomes = new CopyOnWriteArrayList<String>();
-        var client = evidence.closing(unreachableBuilder()
+        var client = scope.closing(unreachableBuilder()
                 .observer((method, endpoint, outcome, elapsed, attempts) -> outcomes.add(outcome + " " + attempts))
                 .connect());
         var kv = client.kv();
@@ -104,8 +104,7 @@ class RequestOutcomeTest {
 
     @Test
     void cancelingDependentFutureDoesNotCancelTheCall() {
-        var future =
-                evidence.closing(unreachableBuilder().connect()).kv().async().get("k");
+        var future = scope.closing(unreachableBuilder().connect()).kv().async().get("k");
         var canceledDependent = future.thenApply(GetResponse::count);
         var otherDependent = future.thenApply(GetResponse::count);
         assertThat(canceledDependent.cancel(true)).isTrue();
@@ -129,7 +128,7 @@ class RequestOutcomeTest {
         channel.failures.add(new ScriptedChannel.Failure(Status.UNAVAILABLE, true));
         channel.failures.add(new ScriptedChannel.Failure(
                 Status.FAILED_PRECONDITION.withDescription(Refusal.NOT_LEADER.text()), true));
-        var client = evidence.closing(unreachableBuilder().connect());
+        var client = scope.closing(unreachableBuilder().connect());
         var future = client.invokerFor(channel, CallOptions.DEFAULT)
                 .call(
                         MaintenanceGrpc.getMoveLeaderMethod(),
@@ -146,7 +145,7 @@ class RequestOutcomeTest {
         var attempts = new AtomicInteger();
         var retryStarted = new CompletableFuture<String>();
         var canceled = new CompletableFuture<String>();
-        var client = evidence.closing(unreachableBuilder()
+        var client = scope.closing(unreachableBuilder()
                 .metadata(() -> {
                     if (attempts.incrementAndGet() == 1) {
                         return Map.of();

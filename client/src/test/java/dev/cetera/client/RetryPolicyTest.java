@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.api.Refusal;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import io.grpc.CallOptions;
 import io.grpc.Status;
 import java.io.IOException;
@@ -57,7 +57,7 @@ class RetryPolicyTest {
     }
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private @Nullable Client client;
 
@@ -191,7 +191,7 @@ class RetryPolicyTest {
 
     private Client unreachableClient() {
         if (client == null) {
-            client = evidence.closing(Client.connect("127.0.0.1:1"));
+            client = scope.closing(Client.connect("127.0.0.1:1"));
         }
         return client;
     }

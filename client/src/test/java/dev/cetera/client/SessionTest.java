@@ -8,7 +8,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.client.concurrency.Mutex;
 import dev.cetera.client.concurrency.Session;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -23,13 +23,13 @@ class SessionTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void lostSessionClosesWithoutWaitingForMembers() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         member.expiredLeases.add(5L);
-        var client = evidence.closing(Client.connect(member.endpoint()));
+        var client = scope.closing(Client.connect(member.endpoint()));
         var session = Session.on(client, 5, Duration.ofMinutes(10));
         session.lost().get(30, TimeUnit.SECONDS);
         member.unresponsive.set(true);
@@ -38,8 +38,8 @@ class SessionTest {
 
     @Test
     void nonPositiveTtlUsesTheDefault() throws IOException {
-        var member = evidence.closing(new FakeMember(1));
-        var client = evidence.closing(Client.connect(member.endpoint()));
+        var member = scope.closing(new FakeMember(1));
+        var client = scope.closing(Client.connect(member.endpoint()));
         for (var ttl : List.of(Duration.ZERO, Duration.ofSeconds(-1))) {
             try (var session = Session.open(client, ttl)) {
                 assertThat(session.isAlive()).isTrue();
@@ -50,8 +50,8 @@ class SessionTest {
 
     @Test
     void sessionExpiredByLocalClockClosesWithoutWaiting() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
-        var client = evidence.closing(Client.connect(member.endpoint()));
+        var member = scope.closing(new FakeMember(1));
+        var client = scope.closing(Client.connect(member.endpoint()));
         var session = Session.on(client, 5, Duration.ofMinutes(10));
         Await.await("renewed", TIMEOUT, () -> member.callCount("LeaseKeepAlive") > 0);
         member.unresponsive.set(true);
@@ -64,9 +64,9 @@ class SessionTest {
     /// Repeated calls therefore allocate nothing.
     @Test
     void lostFutureIsSharedAndReadOnly() throws IOException {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         member.keepAliveTtl.set(600);
-        var client = evidence.closing(Client.connect(member.endpoint()));
+        var client = scope.closing(Client.connect(member.endpoint()));
         var session = Session.on(client, 5, Duration.ofMinutes(10));
         var lost = session.lost();
         assertThat(session.lost()).isSameAs(lost);
@@ -77,9 +77,9 @@ class SessionTest {
 
     @Test
     void waiterLeaseGrantIsRetriedAfterTooManyRequests() throws IOException {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         member.keepAliveTtl.set(600);
-        var client = evidence.closing(Client.connect(member.endpoint()));
+        var client = scope.closing(Client.connect(member.endpoint()));
         var session = Session.on(client, 5, Duration.ofMinutes(10));
         Await.await("a renewal", TIMEOUT, () -> member.callCount("renewal") > 0);
         member.nextErrors.add(Refusal.TOO_MANY_REQUESTS.status());
@@ -90,10 +90,10 @@ class SessionTest {
 
     @Test
     void closeWaitsForRevocationOfAbandonedWaiterLeases() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         member.keepAliveTtl.set(600);
         member.blockedRevocations.put(FakeMember.GRANTED_LEASE_ID, new CompletableFuture<>());
-        var client = evidence.closing(Client.connect(member.endpoint()));
+        var client = scope.closing(Client.connect(member.endpoint()));
         var session = Session.on(client, 5, Duration.ofMinutes(10));
         // The waiter's lease is granted; the transaction then fails as unimplemented.
         assertThatThrownBy(() -> new Mutex(session, "m").tryLock()).isInstanceOf(RefusedException.class);
@@ -105,12 +105,12 @@ class SessionTest {
 
     @Test
     void interruptedCloseRevokesLeaseInBackground() throws Exception {
-        var member = evidence.closing(new FakeMember(1));
+        var member = scope.closing(new FakeMember(1));
         member.keepAliveTtl.set(60);
         var revokeGate = new CompletableFuture<Boolean>();
         member.blockedRevocations.put(5L, revokeGate);
         var revoked = new CompletableFuture<String>();
-        var client = evidence.closing(Client.builder()
+        var client = scope.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .observer((method, endpoint, outcome, elapsed, attempts) -> {
                     if (method.endsWith("/LeaseRevoke") && outcome.equals("OK")) {

@@ -3,7 +3,7 @@ package dev.cetera.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -14,13 +14,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// The state of the target file after saving a snapshot has failed.
 class SnapshotTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void saveToDoesNotOverwriteExistingFile() throws IOException {
-        var member = evidence.closing(new FakeMember(1));
-        var client = evidence.closing(Client.connect(member.endpoint()));
-        var file = Files.writeString(evidence.directory().resolve("backup.db"), "old");
+        var member = scope.closing(new FakeMember(1));
+        var client = scope.closing(Client.connect(member.endpoint()));
+        var file = Files.writeString(scope.directory().resolve("backup.db"), "old");
         assertThatThrownBy(() -> client.maintenance().snapshot().saveTo(file))
                 .isInstanceOf(FileAlreadyExistsException.class);
         assertThat(file).hasContent("old");
@@ -28,9 +28,9 @@ class SnapshotTest {
 
     @Test
     void failedSaveDeletesPartialFile() throws IOException {
-        var member = evidence.closing(new FakeMember(1));
-        var client = evidence.closing(Client.connect(member.endpoint()));
-        var file = evidence.directory().resolve("backup.db");
+        var member = scope.closing(new FakeMember(1));
+        var client = scope.closing(Client.connect(member.endpoint()));
+        var file = scope.directory().resolve("backup.db");
         var snapshot = client.maintenance().within(Duration.ofMillis(300)).snapshot();
         assertThatThrownBy(() -> snapshot.saveTo(file)).isInstanceOf(DeadlineException.class);
         assertThat(file).doesNotExist();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import io.grpc.ServerCredentials;
 import io.grpc.TlsServerCredentials;
 import java.io.IOException;
@@ -33,7 +33,7 @@ class TlsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void clientKeyMayBePkcs1Pkcs8OrSec1() throws IOException {
@@ -90,12 +90,11 @@ class TlsTest {
         var misnamed = member("elsewhere", TlsServerCredentials.ClientAuth.NONE).endpoint();
         var mutualTlsMember = member("server", TlsServerCredentials.ClientAuth.REQUIRE);
         var cleartext = "http://127.0.0.1:" + mutualTlsMember.port();
-        var withoutTls =
-                "https://127.0.0.1:" + evidence.closing(new FakeMember(2)).port();
-        var boundSocket = evidence.closing(new Socket());
+        var withoutTls = "https://127.0.0.1:" + scope.closing(new FakeMember(2)).port();
+        var boundSocket = scope.closing(new Socket());
         boundSocket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         var closedEndpoint = "127.0.0.1:" + boundSocket.getLocalPort();
-        var client = evidence.closing(Client.builder()
+        var client = scope.closing(Client.builder()
                 .endpoints(untrusted, misnamed, mutualTlsMember.endpoint(), cleartext, withoutTls, closedEndpoint)
                 .tls(Tls.trusting(pemFile("ca")).exceptForHttp())
                 .connect());
@@ -148,7 +147,7 @@ class TlsTest {
     void oneStringMayListSeveralEndpoints() throws IOException {
         var first = member("server", TlsServerCredentials.ClientAuth.NONE).endpoint();
         var second = member("server", TlsServerCredentials.ClientAuth.NONE).endpoint();
-        var client = evidence.closing(Client.builder()
+        var client = scope.closing(Client.builder()
                 .endpoints(first + ", " + second + ",")
                 .tls(Tls.trusting(pemFile("ca")))
                 .connect());
@@ -163,7 +162,7 @@ class TlsTest {
     void eachEndpointIsVerifiedAgainstItsOwnHostName() throws IOException {
         var misnamedMember = member("elsewhere", TlsServerCredentials.ClientAuth.NONE);
         var validMember = member("server", TlsServerCredentials.ClientAuth.NONE);
-        var client = evidence.closing(Client.builder()
+        var client = scope.closing(Client.builder()
                 .endpoints(misnamedMember.endpoint(), validMember.endpoint())
                 .tls(Tls.trusting(pemFile("ca")))
                 .connect());
@@ -177,15 +176,15 @@ class TlsTest {
     @Test
     void httpEndpointUsesTlsUnlessExceptForHttpIsSet() throws IOException {
         var secure = member("server", TlsServerCredentials.ClientAuth.NONE);
-        var plain = evidence.closing(new FakeMember(2));
+        var plain = scope.closing(new FakeMember(2));
         var tls = Tls.trusting(pemFile("ca"));
-        var tlsOnlyClient = evidence.closing(Client.builder()
+        var tlsOnlyClient = scope.closing(Client.builder()
                 .endpoints("http://127.0.0.1:" + secure.port())
                 .tls(tls)
                 .connect());
         assertThat(tlsOnlyClient.kv().within(TIMEOUT).get("a").count()).isEqualTo(1);
 
-        var mixedClient = evidence.closing(Client.builder()
+        var mixedClient = scope.closing(Client.builder()
                 .endpoints(secure.endpoint(), plain.endpoint())
                 .tls(tls.exceptForHttp())
                 .connect());
@@ -203,7 +202,7 @@ class TlsTest {
     void changedCaFileIsReloadedAndInvalidOneIgnored() throws IOException {
         var member = member("server", TlsServerCredentials.ClientAuth.REQUIRE);
         // A CA that did not sign the member's certificate, later replaced with the right one.
-        var caFile = evidence.directory().resolve("trusted.pem");
+        var caFile = scope.directory().resolve("trusted.pem");
         Files.copy(pemFile("rsa"), caFile);
         var client = connect(member, Tls.trusting(caFile).withCertificate(pemFile("rsa"), pemFile("rsa-pkcs8")));
         assertThatThrownBy(() -> client.kv().within(Duration.ofMillis(500)).get("a"))
@@ -220,7 +219,7 @@ class TlsTest {
 
     @Test
     void errorNamesTheMissingTlsFile() throws IOException {
-        var missing = evidence.directory().resolve("missing.pem");
+        var missing = scope.directory().resolve("missing.pem");
         assertThatThrownBy(() -> Client.builder()
                         .endpoints("https://127.0.0.1:1")
                         .tls(Tls.trusting(missing))
@@ -230,7 +229,7 @@ class TlsTest {
     }
 
     private Client connect(FakeMember member, Tls tls) {
-        return evidence.closing(
+        return scope.closing(
                 Client.builder().endpoints(member.endpoint()).tls(tls).connect());
     }
 
@@ -243,12 +242,12 @@ class TlsTest {
                     .trustManager(ca)
                     .clientAuth(clientAuth)
                     .build();
-            return evidence.closing(new FakeMember(1, 0, credentials));
+            return scope.closing(new FakeMember(1, 0, credentials));
         }
     }
 
     private Path pemFile(String name) throws IOException {
-        var file = evidence.directory().resolve(name + ".pem");
+        var file = scope.directory().resolve(name + ".pem");
         if (!Files.exists(file)) {
             try (InputStream content = resource(name)) {
                 Files.copy(content, file);

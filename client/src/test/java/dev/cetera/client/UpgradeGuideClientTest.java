@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.KVGrpc;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
@@ -20,14 +20,14 @@ class UpgradeGuideClientTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private FakeMember member() throws IOException {
-        return evidence.closing(new FakeMember(1));
+        return scope.closing(new FakeMember(1));
     }
 
     private Client client(FakeMember member) {
-        return evidence.closing(builder(member).connect());
+        return scope.closing(builder(member).connect());
     }
 
     private static ClientBuilder builder(FakeMember member) {
@@ -47,7 +47,7 @@ class UpgradeGuideClientTest {
         assertThat(member.callCount("Put")).isZero();
         client.kv().put(Key.of("foo"), Value.of(new byte[(2 << 20) - 1000]));
         var largerLimitClient =
-                evidence.closing(builder(member).maxSendBytes(6 << 20).connect());
+                scope.closing(builder(member).maxSendBytes(6 << 20).connect());
         largerLimitClient.kv().put(Key.of("foo"), Value.of(new byte[5 << 20]));
         assertThat(member.callCount("Put")).isEqualTo(2);
     }
@@ -70,7 +70,7 @@ class UpgradeGuideClientTest {
     void receiveSizeIsUnlimitedUnlessConfigured() throws IOException {
         var member = member();
         member.value = ByteString.copyFrom(new byte[4 << 20]);
-        var client = evidence.closing(builder(member).maxReceiveBytes(3 << 20).connect());
+        var client = scope.closing(builder(member).maxReceiveBytes(3 << 20).connect());
         assertThatThrownBy(() -> client.kv().get("a"))
                 .isInstanceOf(LimitException.class)
                 .hasMessageMatching("grpc: received message larger than max \\(\\d+ vs\\. 3145728\\)");
@@ -89,7 +89,7 @@ class UpgradeGuideClientTest {
     void aWrappedStubHonoursTheClientsCallOptions() throws IOException {
         var member = member();
         member.value = ByteString.copyFrom(new byte[4 << 20]);
-        var client = evidence.closing(builder(member).maxReceiveBytes(3 << 20).connect());
+        var client = scope.closing(builder(member).maxReceiveBytes(3 << 20).connect());
         var channel = member.newChannel();
         try {
             var kv = Stubs.kv(KVGrpc.newFutureStub(channel), client);
@@ -134,7 +134,7 @@ class UpgradeGuideClientTest {
     @Test
     void connectDoesNotBlockByDefault() throws IOException {
         int closedPort = freePort();
-        var client = evidence.closing(Client.builder()
+        var client = scope.closing(Client.builder()
                 .endpoints("127.0.0.1:" + closedPort)
                 .dialTimeout(Duration.ofMillis(100))
                 .connect());

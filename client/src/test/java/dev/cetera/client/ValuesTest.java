@@ -43,7 +43,7 @@ class ValuesTest {
     }
 
     @Test
-    void aValueIsNotComparedWithANumber() {
+    void valueCompareRejectsNumericOperand() {
         assertThatThrownBy(() -> new Compare(
                         KeyRange.of("a"),
                         Compare.Property.VALUE,
@@ -53,7 +53,7 @@ class ValuesTest {
     }
 
     @Test
-    void clustersBefore32AreOld() {
+    void isOldVersionIsTrueBefore32() {
         assertThat(Client.isOldVersion("3.1.20")).isTrue();
         assertThat(Client.isOldVersion("2.3.8")).isTrue();
         assertThat(Client.isOldVersion("3.2.0")).isFalse();

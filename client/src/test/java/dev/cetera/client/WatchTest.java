@@ -13,7 +13,7 @@ import dev.cetera.api.mvccpb.Event;
 import dev.cetera.client.leasing.Leasing;
 import dev.cetera.client.mirror.Mirror;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -46,15 +46,15 @@ class WatchTest {
     private static final KeyRange KEYS = KeyRange.prefix("k");
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private FakeMember member;
     private Client client;
 
     @BeforeEach
     void start() throws IOException {
-        member = evidence.closing(new FakeMember(1));
-        client = evidence.closing(Client.connect(member.endpoint()));
+        member = scope.closing(new FakeMember(1));
+        client = scope.closing(Client.connect(member.endpoint()));
     }
 
     @Test
@@ -86,7 +86,7 @@ class WatchTest {
     @Test
     void outOfMemoryWhileSignalingLosesNoBatch() throws Exception {
         var channel = member.newChannel();
-        evidence.closing(channel::shutdownNow);
+        scope.closing(channel::shutdownNow);
         var failNextSignal = new AtomicBoolean(true);
         var signals = new Semaphore(0);
         var watcher = new Watcher(
@@ -122,7 +122,7 @@ class WatchTest {
     @Test
     void outOfMemoryWhileParsingResponseBacksOffBeforeResuming() throws Exception {
         var channel = member.newChannel();
-        evidence.closing(channel::shutdownNow);
+        scope.closing(channel::shutdownNow);
         var calls = client.invokerFor(
                 ClientInterceptors.intercept(channel, new SecondResponseOomInterceptor()), CallOptions.DEFAULT);
         new Watcher(new WatchMultiplexer(calls), KEYS, WatchOption.DEFAULTS, () -> {}).start();
@@ -164,7 +164,7 @@ class WatchTest {
     @Test
     void permissionDeniedEndsWatchOnlyAfterRetryWithNewToken() throws Exception {
         member.validToken = "first";
-        var authClient = evidence.closing(Client.builder()
+        var authClient = scope.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .login("root", "right")
                 .connect());
@@ -200,7 +200,7 @@ class WatchTest {
     @Test
     void watchRejectedForStaleTokenIsRecreatedWithNewToken() throws Exception {
         member.validToken = "first";
-        var authClient = evidence.closing(Client.builder()
+        var authClient = scope.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .login("root", "right")
                 .connect());
@@ -481,7 +481,7 @@ class WatchTest {
 
     @Test
     void leasingKeyIsReleasedWhileApplicationExecutorIsBusy() throws Exception {
-        var busyClient = evidence.closing(Client.builder()
+        var busyClient = scope.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .executor(task -> {})
                 .connect());
@@ -489,7 +489,7 @@ class WatchTest {
         var stream = nextStream();
         takeCreateRequest(stream);
         stream.send(createdResponse(0, 10));
-        evidence.closing(openFuture.get(30, TimeUnit.SECONDS));
+        scope.closing(openFuture.get(30, TimeUnit.SECONDS));
         var revokeEvent = event(11, ByteString.copyFromUtf8("REVOKE")).toBuilder();
         revokeEvent.getKvBuilder().setKey(ByteString.copyFromUtf8("leasing/k")).setLease(FakeMember.GRANTED_LEASE_ID);
         stream.send(WatchResponse.newBuilder()
@@ -539,8 +539,8 @@ class WatchTest {
     /// @param startWatch starts a watch that runs the given work for each batch
     private void assertYieldsExecutorThread(BiConsumer<Watch, Runnable> startWatch) throws Exception {
         var pool = new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
-        evidence.closing(pool::shutdown);
-        var pooledClient = evidence.closing(
+        scope.closing(pool::shutdown);
+        var pooledClient = scope.closing(
                 Client.builder().endpoints(member.endpoint()).executor(pool).connect());
         var notifiedWatches = new CopyOnWriteArrayList<String>();
         startWatch.accept(pooledClient.watch(), () -> {

@@ -21,7 +21,7 @@ public record IssuedFiles(Path caFile, Path certificate, Path key) {
     /// `NAME-peer.key`.
     ///
     /// @throws IllegalArgumentException if the name cannot be part of these file names
-    public static IssuedFiles in(Path directory, Port port, String name) {
+    public static IssuedFiles inDirectory(Path directory, Port port, String name) {
         if (!FILE_NAME.matcher(name).matches()) {
             throw new IllegalArgumentException("the name " + GoStrconv.quote(name)
                     + " cannot name the files: it must not be empty, ca or peer-ca, or contain a slash");

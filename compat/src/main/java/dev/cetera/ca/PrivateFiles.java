@@ -51,7 +51,7 @@ final class PrivateFiles {
             if (replace) {
                 Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
             } else {
-                link(temporary, file);
+                linkIfAbsent(temporary, file);
             }
         } finally {
             Files.deleteIfExists(temporary);
@@ -62,7 +62,7 @@ final class PrivateFiles {
     }
 
     /// Unlike a rename, a link fails atomically if the file exists.
-    private static void link(Path temporary, Path file) throws IOException {
+    private static void linkIfAbsent(Path temporary, Path file) throws IOException {
         try {
             Files.createLink(file, temporary);
         } catch (FileAlreadyExistsException e) {

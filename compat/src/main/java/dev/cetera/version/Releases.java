@@ -46,7 +46,7 @@ public final class Releases {
     }
 
     /// Whether all releases that can be members at a cluster version agree on a feature.
-    public static boolean agreeOn(Feature feature, @Nullable Version cluster) {
+    public static boolean allAgreeOn(Feature feature, @Nullable Version cluster) {
         var oldest = cluster == null ? VersionPolicy.MIN_CLUSTER : cluster;
         for (int minor = oldest.minor(); minor <= NEWEST.minor(); minor++) {
             for (int patch : new int[] {0, Integer.MAX_VALUE}) {

@@ -37,8 +37,7 @@ class VersionTest {
         "3.5.0,3.6.14,3.5.0,",
         "3.5.0,3.5.33,3.4.0,"
     })
-    void theLeaderChangesTheClusterVersionAsEtcdsDoes(
-            String current, String lowest, String downgrade, String expected) {
+    void nextClusterVersionMatchesEtcd(String current, String lowest, String downgrade, String expected) {
         var next = VersionPolicy.nextClusterVersion(
                 Objects.requireNonNull(Version.parse(current)),
                 Objects.requireNonNull(Version.parse(lowest)).withoutPatch(),

@@ -72,8 +72,8 @@ final class ArchiveFormatTest {
         var identity = new SecretKeySpec(Files.readAllLines(key).getLast().getBytes(UTF_8), "X25519");
         var recipient = new String(new X25519KeyFactory().translateKey(identity).getEncoded(), UTF_8);
         try (var store = ObjectStore.forLocation(backup.toString(), Map.of());
-                var archive =
-                        Archive.open(store, Encryption.to(List.of(recipient)), Disk.real(), root.resolve("spool"))) {
+                var archive = Archive.open(
+                        store, Encryption.forRecipients(List.of(recipient)), Disk.real(), root.resolve("spool"))) {
             assertThat(archive.resume(Assertions::fail)).isEmpty();
             try (var writer = archive.writer(archive.checkedLastEnvelope(Envelope.NONE), System::nanoTime)) {
                 assertThat(writer.gap()).isNull();

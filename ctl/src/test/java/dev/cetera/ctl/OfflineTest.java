@@ -90,7 +90,7 @@ class OfflineTest extends DataDirFixture {
         "2, backup --with-v3 --data-dir DIR --backup-dir NEW",
         "3, cluster doctor --data-dir DIR"
     })
-    void aDamagedValueFailsTheCommandAndKeepsItsChecksum(String api, String line) throws IOException {
+    void checksumMismatchFailsOfflineCommandAndKeepsBackend(String api, String line) throws IOException {
         var database = createIndexedBackend("m");
         writeWal("m", v2Set("/a", "1"), v2Set("/late", "2"));
         replace(database, "ORIGINAL", "ORIGINAM");

@@ -59,7 +59,7 @@ class SmallHeapTest {
     /// Writes a backend with one put of each key, followed by the deletion of the first key.
     private static Path createBackend(Path dir, int keys) throws IOException {
         var file = dir.resolve("db");
-        try (var bolt = Bolt.openCount(Disk.real(), file, BoltOptions.DEFAULTS);
+        try (var bolt = Bolt.open(Disk.real(), file, BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             var _ = tx.createBucket(Bucket.META.bytes());
             var rows = tx.createBucket(Bucket.KEY.bytes());

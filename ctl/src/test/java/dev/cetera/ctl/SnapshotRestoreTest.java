@@ -133,7 +133,7 @@ class SnapshotRestoreTest extends DataDirFixture {
     }
 
     @Test
-    void aBumpedRevisionLoadsAsCompacted() throws Exception {
+    void restoreBumpsRevisionAndMarksItCompacted() throws Exception {
         var file = writeSnapshot(0).toString();
         assertThat(CommandResult.runCtl(
                                 "snapshot",

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class LabTest {
     @Test
-    void labErrorExitsWith3UnlikeAViolation() {
+    void labErrorExitsWith3() {
         assertThat(Lab.run("fuzz", "--target=snap", "--replay=no-such-file")).isEqualTo(3);
     }
 }

@@ -19,7 +19,7 @@ class MaximumHeapTest {
             + "|CURRENT\\s*\\.heapBytes\\(|(?s:MemoryUsage.*\\bgetMax\\b)");
 
     @Test
-    void onlyTheHeapPlanDividesTheMaximumHeap() throws IOException {
+    void onlyHeapPlanReadsTheMaxHeapSize() throws IOException {
         var readers = new ArrayList<String>();
         try (var modules = Files.newDirectoryStream(Path.of(".."), Files::isDirectory)) {
             for (var module : modules) {

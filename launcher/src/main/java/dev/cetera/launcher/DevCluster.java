@@ -132,7 +132,7 @@ final class DevCluster {
         }
         out.println("export ETCDCTL_ENDPOINTS=" + joinMembers(DevMember::clientUrl));
         if (tls != null) {
-            out.println(tls.exports());
+            out.println(tls.exportCommand());
         }
         out.println("A member that fails or is killed restarts after " + RESTART_DELAY.toSeconds()
                 + " s. Press Ctrl-C to stop.");

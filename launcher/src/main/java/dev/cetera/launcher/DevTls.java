@@ -25,14 +25,14 @@ record DevTls(Path clusterCa, IssuedFiles client, SSLContext context) {
             ClusterCaFile.create(file, ClusterCa.generate(now, ClusterCa.DEFAULT_VALIDITY));
         }
         var ca = ClusterCaFile.readUnexpired(file, now);
-        var client = IssuedFiles.in(directory, Port.CLIENT, USER);
+        var client = IssuedFiles.inDirectory(directory, Port.CLIENT, USER);
         client.write(ca.trusted(Port.CLIENT), ca.issueClient(USER, now, ca.activeExpiry()));
         var context = TlsContexts.context(client.caFile(), client.certificate(), client.key(), TlsContexts.Checks.ALL);
         return new DevTls(file, client, context);
     }
 
     /// Returns the shell command that makes `ceteractl` and `etcdctl` use the certificate.
-    String exports() {
+    String exportCommand() {
         return "export ETCDCTL_CACERT=" + IssuedFiles.shellQuote(client.caFile()) + " ETCDCTL_CERT="
                 + IssuedFiles.shellQuote(client.certificate()) + " ETCDCTL_KEY=" + IssuedFiles.shellQuote(client.key());
     }

@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
 /// Notifies systemd that the server is ready, through the socket that systemd names in the environment. Immutable.
 final class SystemdNotifier {
     private static final Log LOG = Log.of("etcdmain");
-    private static final String SOCKET = "NOTIFY_SOCKET";
+    private static final String SOCKET_VARIABLE = "NOTIFY_SOCKET";
     /// The variable that holds the device and inode of the journal stream, such as `8:1234`.
-    private static final String JOURNAL = "JOURNAL_STREAM";
+    private static final String JOURNAL_VARIABLE = "JOURNAL_STREAM";
     /// A variable that systemd sets for every service.
-    private static final String INVOCATION = "INVOCATION_ID";
+    private static final String INVOCATION_VARIABLE = "INVOCATION_ID";
     private static final Path STANDARD_ERROR = Path.of("/proc/self/fd/2");
 
     private static final int MSG_DONTWAIT = 0x40;
@@ -36,11 +36,11 @@ final class SystemdNotifier {
     }
 
     static SystemdNotifier of(Map<String, String> environment) {
-        var socket = environment.getOrDefault(SOCKET, "");
+        var socket = environment.getOrDefault(SOCKET_VARIABLE, "");
         return new SystemdNotifier(
                 socket.isEmpty() ? null : socket,
-                environment.getOrDefault(JOURNAL, ""),
-                environment.containsKey(INVOCATION));
+                environment.getOrDefault(JOURNAL_VARIABLE, ""),
+                environment.containsKey(INVOCATION_VARIABLE));
     }
 
     /// Returns whether standard error goes to the journal or elsewhere. The variable alone is not enough, because a

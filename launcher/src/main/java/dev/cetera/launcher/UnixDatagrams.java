@@ -22,17 +22,17 @@ final class UnixDatagrams {
     private static final int EINTR = 4;
 
     private static final MethodHandle SOCKET =
-            link("socket", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
-    private static final MethodHandle SEND_TO = link(
+            nativeFunction("socket", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
+    private static final MethodHandle SEND_TO = nativeFunction(
             "sendto",
             FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT),
             Linker.Option.captureCallState("errno"));
-    private static final MethodHandle CLOSE = link("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
+    private static final MethodHandle CLOSE = nativeFunction("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
 
     private UnixDatagrams() {}
 
     @SuppressWarnings("restricted") // the descriptors match the C signatures
-    private static MethodHandle link(String name, FunctionDescriptor signature, Linker.Option... options) {
+    private static MethodHandle nativeFunction(String name, FunctionDescriptor signature, Linker.Option... options) {
         var linker = Linker.nativeLinker();
         return linker.downcallHandle(linker.defaultLookup().findOrThrow(name), signature, options);
     }

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// A member that is ready at once, or when the test completes its future.
-final class FakeMember implements NodeFactory, NodeFactory.Running {
+final class FakeMember implements NodeFactory, NodeFactory.RunningMember {
     final FakeNode node = new FakeNode();
     final CompletableFuture<Void> ready;
     boolean closed;
@@ -51,7 +51,7 @@ final class FakeMember implements NodeFactory, NodeFactory.Running {
     }
 
     @Override
-    public Running start(Config config, Metrics metrics, PeerAccess peerAccess, Consumer<Throwable> onExit) {
+    public RunningMember start(Config config, Metrics metrics, PeerAccess peerAccess, Consumer<Throwable> onExit) {
         return this;
     }
 

@@ -38,7 +38,7 @@ class TypedLookupsTest {
     }
 
     @Test
-    void aLookupByALiteralIsFound() throws IOException {
+    void scanDetectsASettingLookedUpByName() throws IOException {
         long typed = Settings.DEFAULTS.get(MemberSetting.MAX_LEARNERS);
         assertThat(Settings.DEFAULTS.number("max-learners")).isEqualTo(typed);
 

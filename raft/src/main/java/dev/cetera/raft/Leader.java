@@ -540,7 +540,7 @@ final class Leader implements RoleState {
                     progress.fetch = new Fetch(progress.id, stream.next, log.evicted(), config.maxMessageBytes());
                     outbox.addFetch(progress.fetch);
                 } else {
-                    advance(stream, sendAppend(progress, stream.next));
+                    recordSent(stream, sendAppend(progress, stream.next));
                 }
             }
             case Replication.Snapshot _ -> throw new IllegalStateException("an append during a snapshot");
@@ -548,7 +548,7 @@ final class Leader implements RoleState {
     }
 
     /// Records that the entries up to `lastSentIndex` were sent.
-    private static void advance(Replication.Stream stream, long lastSentIndex) {
+    private static void recordSent(Replication.Stream stream, long lastSentIndex) {
         stream.forceAppend = false;
         if (lastSentIndex >= stream.next) {
             stream.inFlight.add(lastSentIndex);
@@ -573,7 +573,7 @@ final class Leader implements RoleState {
     void sendFetched(long id, List<Entry> entries) {
         var progress = peer(id);
         if (progress != null && progress.mode instanceof Replication.Stream stream) {
-            advance(stream, sendAppend(progress, stream.next, entries));
+            recordSent(stream, sendAppend(progress, stream.next, entries));
         }
     }
 

@@ -293,7 +293,7 @@ final class Log {
     }
 
     /// Returns whether `entries` are a valid result of `fetch`.
-    boolean isResultOf(Fetch fetch, List<Entry> entries) {
+    boolean isValidFetchResult(Fetch fetch, List<Entry> entries) {
         long index = fetch.from();
         for (var entry : entries) {
             if (entry.index() != index++ || !matches(entry.index(), entry.term())) {

@@ -593,13 +593,13 @@ public final class Raft {
     /// @throws IllegalStateException in that case, if the entries are to be applied
     public boolean onFetched(Fetch fetch, List<Entry> entries) {
         if (applyQueue.isAwaiting(fetch)) {
-            if (!log.isResultOf(fetch, entries)) {
+            if (!log.isValidFetchResult(fetch, entries)) {
                 throw new IllegalStateException(
                         "the entries on disk from index " + fetch.from() + " are not the log's");
             }
             applyQueue.onFetched(entries);
         } else if (state instanceof Leader leader && leader.completeFetch(fetch)) {
-            if (!log.isResultOf(fetch, entries)) {
+            if (!log.isValidFetchResult(fetch, entries)) {
                 fallBackToSnapshot(leader, fetch);
                 return false;
             }

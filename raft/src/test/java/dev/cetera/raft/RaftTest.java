@@ -133,7 +133,7 @@ final class RaftTest {
     }
 
     @Test
-    void aConfigurationChangeMustBeConfirmedBeforeItCountsAsApplied() {
+    void appliedToThrowsUntilApplyConfChangeIsCalled() {
         var raft = leader();
         raft.proposeConfChange(new ConfChange(1, ConfChange.Type.ADD_LEARNER, 2, new byte[0]), new byte[] {'?', '2'});
         raft.onPersisted(write(raft.ready()).token());
@@ -347,7 +347,7 @@ final class RaftTest {
     }
 
     @Test
-    void aReadBeforeTheFirstCommitOfTheTermWaitsForIt() {
+    void readIndexWaitsForFirstCommitOfTheTerm() {
         var leader = IsolatedMember.withLog(2, 2).becomeLeader();
         assertThat(leader.receive(new Message.ReadIndex(1, 2, ReadOnlyQueue.encode(4))))
                 .isEmpty();

@@ -188,7 +188,7 @@ final class SimulationTest {
             case 9, 10 -> {
                 // Entries reach the disk without the term and the commit index that came with them.
                 var tornMember = cluster.runningMembers().stream()
-                        .filter(SimulationTest::isWorthTearing)
+                        .filter(SimulationTest::nextWriteRaisesHardState)
                         .findFirst();
                 tornMember.ifPresent(target -> {
                     target.crash(0, Integer.MAX_VALUE);
@@ -227,7 +227,7 @@ final class SimulationTest {
     }
 
     /// Whether the member's next write has entries that imply a newer term or commit index than its disk has.
-    private static boolean isWorthTearing(FakeMember member) {
+    private static boolean nextWriteRaisesHardState(FakeMember member) {
         var write = member.pendingWrites.peekFirst();
         if (write == null) {
             return false;

@@ -23,7 +23,7 @@ final class FlagGroup {
     }
 
     /// Returns a view of this group that declares flags with another support status.
-    FlagGroup as(Support other) {
+    FlagGroup withSupport(Support other) {
         return new FlagGroup(flags, other);
     }
 

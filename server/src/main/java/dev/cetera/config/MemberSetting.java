@@ -17,48 +17,48 @@ public final class MemberSetting {
     static final String DEFAULT_CLIENT_URL = "http://localhost:2379";
 
     static final FlagGroup GENERAL = new FlagGroup();
-    static final Setting<String> CONFIG_FILE = GENERAL.as(CONFIG_COMPONENT)
+    static final Setting<String> CONFIG_FILE = GENERAL.withSupport(CONFIG_COMPONENT)
             .text(
                     "config-file",
                     "",
                     "Path to a YAML or JSON configuration file. All other flags and variables are ignored.");
-    static final Setting<Boolean> VERSION = GENERAL.as(CONFIG_COMPONENT)
+    static final Setting<Boolean> VERSION = GENERAL.withSupport(CONFIG_COMPONENT)
             .bool("version", "false", "Print the version of the initial cluster release and exit.");
 
     static final FlagGroup MEMBER = new FlagGroup();
-    static final Setting<String> NAME = MEMBER.as(CONFIG_COMPONENT)
+    static final Setting<String> NAME = MEMBER.withSupport(CONFIG_COMPONENT)
             .text("name", "default", "Human-readable name of this member, unique in its cluster.");
     static final Setting<String> DATA_DIR =
-            MEMBER.as(CONFIG_COMPONENT).text("data-dir", "", "Path to the data directory.");
-    static final Setting<String> WAL_DIR = MEMBER.as(CONFIG_COMPONENT)
+            MEMBER.withSupport(CONFIG_COMPONENT).text("data-dir", "", "Path to the data directory.");
+    static final Setting<String> WAL_DIR = MEMBER.withSupport(CONFIG_COMPONENT)
             .text("wal-dir", "", "Path to a dedicated WAL directory, instead of the one in the data directory.");
-    static final Setting<Long> SNAPSHOT_COUNT = MEMBER.as(CONFIG_COMPONENT)
+    static final Setting<Long> SNAPSHOT_COUNT = MEMBER.withSupport(CONFIG_COMPONENT)
             .unsigned(
                     "snapshot-count",
                     "100000",
                     "Number of applied entries between two snapshots; the default is 10000 from release 3.6.");
-    static final Setting<Long> HEARTBEAT_INTERVAL = MEMBER.as(CONFIG_COMPONENT)
+    static final Setting<Long> HEARTBEAT_INTERVAL = MEMBER.withSupport(CONFIG_COMPONENT)
             .unsigned("heartbeat-interval", "100", "Interval between the leader's heartbeats, in milliseconds.");
-    static final Setting<Long> ELECTION_TIMEOUT = MEMBER.as(CONFIG_COMPONENT)
+    static final Setting<Long> ELECTION_TIMEOUT = MEMBER.withSupport(CONFIG_COMPONENT)
             .unsigned(
                     "election-timeout", "1000", "Time without a heartbeat before an election starts, in milliseconds.");
-    static final Setting<Boolean> PRE_VOTE = MEMBER.as(CONFIG_COMPONENT)
+    static final Setting<Boolean> PRE_VOTE = MEMBER.withSupport(CONFIG_COMPONENT)
             .bool(
                     "pre-vote",
                     "false",
                     "Run Raft's pre-vote phase so that a rejoining member does not disrupt the leader; on by default from release 3.5.");
-    static final Setting<Boolean> INITIAL_ELECTION_TICK_ADVANCE = MEMBER.as(CONFIG_COMPONENT)
+    static final Setting<Boolean> INITIAL_ELECTION_TICK_ADVANCE = MEMBER.withSupport(CONFIG_COMPONENT)
             .bool(
                     "initial-election-tick-advance",
                     "true",
                     "Fast-forward election ticks at startup to shorten the first election timeout.");
-    static final Setting<List<Url>> LISTEN_PEER_URLS = MEMBER.as(CONFIG_COMPONENT)
+    static final Setting<List<Url>> LISTEN_PEER_URLS = MEMBER.withSupport(CONFIG_COMPONENT)
             .urls("listen-peer-urls", DEFAULT_PEER_URL, "Comma-separated URLs to listen on for peer traffic.");
-    static final Setting<List<Url>> LISTEN_CLIENT_URLS = MEMBER.as(CONFIG_COMPONENT)
+    static final Setting<List<Url>> LISTEN_CLIENT_URLS = MEMBER.withSupport(CONFIG_COMPONENT)
             .urls("listen-client-urls", DEFAULT_CLIENT_URL, "Comma-separated URLs to listen on for client traffic.");
-    public static final Setting<Long> MAX_SNAPSHOTS = MEMBER.as(CONFIG_COMPONENT)
+    public static final Setting<Long> MAX_SNAPSHOTS = MEMBER.withSupport(CONFIG_COMPONENT)
             .unsigned("max-snapshots", "5", "Maximum number of snapshot files to retain; 0 retains all.");
-    static final Setting<Long> MAX_WALS = MEMBER.as(CONFIG_COMPONENT)
+    static final Setting<Long> MAX_WALS = MEMBER.withSupport(CONFIG_COMPONENT)
             .unsigned("max-wals", "5", "Maximum number of WAL files to retain; 0 retains all.");
     public static final Setting<Long> CATCH_UP_WAL_BYTES = MEMBER.unsigned(
             "catch-up-wal-bytes",
@@ -66,35 +66,35 @@ public final class MemberSetting {
             "Disk space beyond --max-wals for members that catch up; 0 selects the default (Cetera only).");
     public static final Setting<Boolean> WARM_UP = MEMBER.bool(
             "warm-up", "true", "Compile the request paths at startup, with load on a temporary store (Cetera only).");
-    static final Setting<String> CORS = MEMBER.as(CONFIG_COMPONENT)
+    static final Setting<String> CORS = MEMBER.withSupport(CONFIG_COMPONENT)
             .text(
                     "cors",
                     "",
                     "Comma-separated origins allowed by CORS; * allows any, and is the default from release 3.4.");
-    static final Setting<String> HOST_WHITELIST = MEMBER.as(CONFIG_COMPONENT)
+    static final Setting<String> HOST_WHITELIST = MEMBER.withSupport(CONFIG_COMPONENT)
             .text(
                     "host-whitelist",
                     "*",
                     "Comma-separated host names accepted in HTTP requests without TLS; * accepts any (from etcd 3.4).");
-    static final Setting<Long> QUOTA_BACKEND_BYTES = MEMBER.as(CONFIG_COMPONENT)
+    static final Setting<Long> QUOTA_BACKEND_BYTES = MEMBER.withSupport(CONFIG_COMPONENT)
             .signed(
                     "quota-backend-bytes",
                     "0",
                     "Backend size that raises the NOSPACE alarm; 0 means 2 GiB, a negative value means no limit.");
-    static final Setting<Boolean> ONLINE_DEFRAG = MEMBER.as(CONFIG_COMPONENT)
+    static final Setting<Boolean> ONLINE_DEFRAG = MEMBER.withSupport(CONFIG_COMPONENT)
             .bool(
                     "online-defrag",
                     "true",
                     "Shrink the backend file gradually while serving, when much of it is free (Cetera only).");
-    static final Setting<Long> MAX_TXN_OPS = MEMBER.as(CONFIG_COMPONENT)
+    static final Setting<Long> MAX_TXN_OPS = MEMBER.withSupport(CONFIG_COMPONENT)
             .unsigned("max-txn-ops", "128", "Maximum number of operations in one branch of a transaction.");
-    static final Setting<Long> MAX_REQUEST_BYTES = MEMBER.as(CONFIG_COMPONENT)
+    static final Setting<Long> MAX_REQUEST_BYTES = MEMBER.withSupport(CONFIG_COMPONENT)
             .unsigned("max-request-bytes", "1572864", "Maximum size of a write request, in bytes.");
-    static final Setting<Duration> GRPC_KEEPALIVE_MIN_TIME = MEMBER.as(CONFIG_COMPONENT)
+    static final Setting<Duration> GRPC_KEEPALIVE_MIN_TIME = MEMBER.withSupport(CONFIG_COMPONENT)
             .duration("grpc-keepalive-min-time", "5s", "Minimum interval between client pings; 0 means 5 minutes.");
-    static final Setting<Duration> GRPC_KEEPALIVE_INTERVAL = MEMBER.as(CONFIG_COMPONENT)
+    static final Setting<Duration> GRPC_KEEPALIVE_INTERVAL = MEMBER.withSupport(CONFIG_COMPONENT)
             .duration("grpc-keepalive-interval", "2h0m0s", "Interval between server pings; 0 disables them.");
-    static final Setting<Duration> GRPC_KEEPALIVE_TIMEOUT = MEMBER.as(CONFIG_COMPONENT)
+    static final Setting<Duration> GRPC_KEEPALIVE_TIMEOUT = MEMBER.withSupport(CONFIG_COMPONENT)
             .duration(
                     "grpc-keepalive-timeout",
                     "20s",
@@ -102,25 +102,25 @@ public final class MemberSetting {
 
     static final FlagGroup CLUSTERING = new FlagGroup();
     static final Setting<List<Url>> INITIAL_ADVERTISE_PEER_URLS = CLUSTERING
-            .as(CONFIG_COMPONENT)
+            .withSupport(CONFIG_COMPONENT)
             .urls(
                     "initial-advertise-peer-urls",
                     DEFAULT_PEER_URL,
                     "Comma-separated peer URLs of this member to advertise to the cluster.");
     static final Setting<List<Url>> ADVERTISE_CLIENT_URLS = CLUSTERING
-            .as(CONFIG_COMPONENT)
+            .withSupport(CONFIG_COMPONENT)
             .urls(
                     "advertise-client-urls",
                     DEFAULT_CLIENT_URL,
                     "Comma-separated client URLs of this member to advertise to clients.");
     static final Setting<String> INITIAL_CLUSTER = CLUSTERING
-            .as(CONFIG_COMPONENT)
+            .withSupport(CONFIG_COMPONENT)
             .text(
                     "initial-cluster",
                     DEFAULT_INITIAL_CLUSTER,
                     "Members of the initial cluster, as comma-separated name=peer-URL pairs.");
     static final Setting<String> INITIAL_CLUSTER_STATE = CLUSTERING
-            .as(CONFIG_COMPONENT)
+            .withSupport(CONFIG_COMPONENT)
             .choice(
                     "initial-cluster-state",
                     "new",
@@ -128,7 +128,7 @@ public final class MemberSetting {
                     "new",
                     "existing");
     static final Setting<String> INITIAL_CLUSTER_TOKEN = CLUSTERING
-            .as(CONFIG_COMPONENT)
+            .withSupport(CONFIG_COMPONENT)
             .text("initial-cluster-token", "etcd-cluster", "Token that makes the cluster ID unique at bootstrap.");
     public static final Setting<String> INITIAL_CLUSTER_RELEASE = CLUSTERING.choice(
             "initial-cluster-release",
@@ -167,7 +167,7 @@ public final class MemberSetting {
     public static final Setting<String> DISCOVERY_SRV =
             CLUSTERING.text("discovery-srv", "", "DNS domain whose SRV records are used to bootstrap the cluster.");
     static final Setting<Boolean> STRICT_RECONFIG_CHECK = CLUSTERING
-            .as(CONFIG_COMPONENT)
+            .withSupport(CONFIG_COMPONENT)
             .bool("strict-reconfig-check", "true", "Reject membership changes that would cause quorum loss.");
     public static final Setting<Boolean> STRICT_JOIN_CHECK = CLUSTERING.bool(
             "strict-join-check",
@@ -192,13 +192,13 @@ public final class MemberSetting {
             "true",
             "Serve the v2 API. The default is false at releases 3.4 and 3.5; from 3.6 on there is no v2 API.");
     static final Setting<String> AUTO_COMPACTION_RETENTION = CLUSTERING
-            .as(CONFIG_COMPONENT)
+            .withSupport(CONFIG_COMPONENT)
             .text(
                     "auto-compaction-retention",
                     "0",
                     "History to keep: hours (24), a duration (90m) or, in revision mode, revisions; 0 keeps all.");
     static final Setting<String> AUTO_COMPACTION_MODE = CLUSTERING
-            .as(CONFIG_COMPONENT)
+            .withSupport(CONFIG_COMPONENT)
             .text(
                     "auto-compaction-mode",
                     "periodic",
@@ -221,7 +221,7 @@ public final class MemberSetting {
             NETWORK.duration("raft-read-timeout", "5s", "Read timeout of peer connections; at least 5s.");
     public static final Setting<Duration> RAFT_WRITE_TIMEOUT =
             NETWORK.duration("raft-write-timeout", "5s", "Write timeout of peer connections; at least 5s.");
-    static final Setting<Duration> WATCH_PROGRESS_NOTIFY_INTERVAL = NETWORK.as(CONFIG_COMPONENT)
+    static final Setting<Duration> WATCH_PROGRESS_NOTIFY_INTERVAL = NETWORK.withSupport(CONFIG_COMPONENT)
             .duration(
                     "watch-progress-notify-interval",
                     "10m0s",
@@ -234,8 +234,8 @@ public final class MemberSetting {
             "backend-batch-limit",
             "0",
             "Number of pending changes that starts a backend commit; 0 selects the default.");
-    static final Setting<String> BACKEND_BBOLT_FREELIST_TYPE =
-            STORAGE.as(IGNORED).text("backend-bbolt-freelist-type", "map", "Data structure of bbolt's free list.");
+    static final Setting<String> BACKEND_BBOLT_FREELIST_TYPE = STORAGE.withSupport(IGNORED)
+            .text("backend-bbolt-freelist-type", "map", "Data structure of bbolt's free list.");
     public static final Setting<Long> BOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES = STORAGE.unsigned(
             "bootstrap-defrag-threshold-megabytes",
             "0",
@@ -250,7 +250,7 @@ public final class MemberSetting {
             "snapshot-catchup-entries", "5000", "Number of entries retained after a snapshot for slow followers.");
     public static final Setting<Boolean> MEMORY_MLOCK =
             STORAGE.bool("memory-mlock", "false", "Lock the backend file in memory.");
-    static final Setting<Duration> CORRUPT_CHECK_TIME = STORAGE.as(CONFIG_COMPONENT)
+    static final Setting<Duration> CORRUPT_CHECK_TIME = STORAGE.withSupport(CONFIG_COMPONENT)
             .duration("corrupt-check-time", "0s", "Interval between the leader's corruption checks; 0s disables them.");
     public static final Setting<Duration> COMPACT_HASH_CHECK_TIME = STORAGE.duration(
             "compact-hash-check-time",
@@ -265,8 +265,8 @@ public final class MemberSetting {
             "write-only-skip-check",
             "write-only-drop-data",
             "gone");
-    static final Setting<Boolean> NEXT_CLUSTER_VERSION_COMPATIBLE =
-            STORAGE.as(IGNORED).bool("next-cluster-version-compatible", "false", "Let etcd 3.4 run in a 3.5 cluster.");
+    static final Setting<Boolean> NEXT_CLUSTER_VERSION_COMPATIBLE = STORAGE.withSupport(IGNORED)
+            .bool("next-cluster-version-compatible", "false", "Let etcd 3.4 run in a 3.5 cluster.");
 
     static final FlagGroup V3_DISCOVERY = new FlagGroup();
     public static final Setting<List<String>> DISCOVERY_ENDPOINTS =
@@ -332,17 +332,17 @@ public final class MemberSetting {
         SECURITY.include(TlsSide.flags());
     }
 
-    static final Setting<List<String>> PEER_CERT_ALLOWED_CN = SECURITY.as(CONFIG_COMPONENT)
+    static final Setting<List<String>> PEER_CERT_ALLOWED_CN = SECURITY.withSupport(CONFIG_COMPONENT)
             .list(
                     "peer-cert-allowed-cn",
                     "",
                     "Comma-separated common names, one of which a peer certificate must have.");
-    static final Setting<Boolean> PEER_SKIP_CLIENT_SAN_VERIFICATION = SECURITY.as(CONFIG_COMPONENT)
+    static final Setting<Boolean> PEER_SKIP_CLIENT_SAN_VERIFICATION = SECURITY.withSupport(CONFIG_COMPONENT)
             .bool(
                     "peer-skip-client-san-verification",
                     "false",
                     "Do not verify a peer's address against the SANs in its certificate.");
-    static final Setting<List<String>> CIPHER_SUITES = SECURITY.as(CONFIG_COMPONENT)
+    static final Setting<List<String>> CIPHER_SUITES = SECURITY.withSupport(CONFIG_COMPONENT)
             .list("cipher-suites", "", "Comma-separated TLS cipher suites, by Go's names; empty selects the defaults.");
     public static final Setting<List<String>> CLIENT_CERT_ALLOWED_CN = SECURITY.list(
             "client-cert-allowed-cn",
@@ -356,11 +356,11 @@ public final class MemberSetting {
             SECURITY.unsigned("self-signed-cert-validity", "1", "Validity of generated certificates, in years.");
 
     static final FlagGroup LOGGING = new FlagGroup();
-    static final Setting<Boolean> DEBUG = LOGGING.as(CONFIG_COMPONENT)
+    static final Setting<Boolean> DEBUG = LOGGING.withSupport(CONFIG_COMPONENT)
             .bool("debug", "false", "Enable debug logging, and profiling under /debug/pprof/ on the client URLs.");
-    static final Setting<String> LOG_PACKAGE_LEVELS = LOGGING.as(CONFIG_COMPONENT)
+    static final Setting<String> LOG_PACKAGE_LEVELS = LOGGING.withSupport(CONFIG_COMPONENT)
             .text("log-package-levels", "", "Log levels per package, for example etcdserver=WARNING,etcdmain=DEBUG.");
-    static final Setting<String> LOG_OUTPUT = LOGGING.as(CONFIG_COMPONENT)
+    static final Setting<String> LOG_OUTPUT = LOGGING.withSupport(CONFIG_COMPONENT)
             .text(
                     "log-output",
                     "default",
@@ -387,7 +387,7 @@ public final class MemberSetting {
             "warning-unary-request-duration", "300ms", "Time to serve a unary RPC above which a warning is logged.");
 
     static final FlagGroup UNSAFE = new FlagGroup();
-    static final Setting<Boolean> FORCE_NEW_CLUSTER = UNSAFE.as(CONFIG_COMPONENT)
+    static final Setting<Boolean> FORCE_NEW_CLUSTER = UNSAFE.withSupport(CONFIG_COMPONENT)
             .bool(
                     "force-new-cluster",
                     "false",
@@ -399,16 +399,16 @@ public final class MemberSetting {
 
     static final FlagGroup PROFILING = new FlagGroup();
     static final Setting<Boolean> ENABLE_PPROF = PROFILING
-            .as(CONFIG_COMPONENT)
+            .withSupport(CONFIG_COMPONENT)
             .bool("enable-pprof", "false", "Enable profiling under /debug/pprof/ on the client URLs.");
     static final Setting<String> METRICS = PROFILING
-            .as(CONFIG_COMPONENT)
+            .withSupport(CONFIG_COMPONENT)
             .text(
                     "metrics",
                     "basic",
                     "Level of detail of the metrics: 'basic', or 'extensive' for latency histograms of all RPCs.");
     static final Setting<String> LISTEN_METRICS_URLS = PROFILING
-            .as(CONFIG_COMPONENT)
+            .withSupport(CONFIG_COMPONENT)
             .text(
                     "listen-metrics-urls",
                     "",
@@ -445,16 +445,16 @@ public final class MemberSetting {
             USAGE.signed("audit-log-maxbackup", "10", "Number of rotated audit logs to retain; 0 retains all.");
 
     static final FlagGroup AUTH = new FlagGroup();
-    static final Setting<String> AUTH_TOKEN = AUTH.as(CONFIG_COMPONENT)
+    static final Setting<String> AUTH_TOKEN = AUTH.withSupport(CONFIG_COMPONENT)
             .text("auth-token", "simple", "Token type: simple, or jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256.");
-    static final Setting<Long> AUTH_TOKEN_TTL = AUTH.as(CONFIG_COMPONENT)
+    static final Setting<Long> AUTH_TOKEN_TTL = AUTH.withSupport(CONFIG_COMPONENT)
             .unsigned("auth-token-ttl", "300", "Time after which an unused simple token expires, in seconds.");
     public static final Setting<Long> BCRYPT_COST = AUTH.unsigned(
             "bcrypt-cost", "10", "Cost of new password hashes, from 4 to 31; other values select the default.");
 
     static final FlagGroup EXPERIMENTAL = new FlagGroup().include(FeatureGate.flags());
     static final Setting<String> EXPERIMENTAL_ENABLE_V2V3 = EXPERIMENTAL
-            .as(UNSUPPORTED)
+            .withSupport(UNSUPPORTED)
             .text("experimental-enable-v2v3", "", "Key prefix under which the v2 API is served from the v3 store.");
 
     private MemberSetting() {}

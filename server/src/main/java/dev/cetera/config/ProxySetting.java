@@ -100,8 +100,9 @@ public final class ProxySetting {
             "experimental-serializable-ordering",
             "false",
             "Never serve a range at an older revision than an earlier response had.");
-    static final Setting<String> EXPERIMENTAL_LEASING_PREFIX =
-            GRPC_PROXY.as(UNSUPPORTED).text("experimental-leasing-prefix", "", "Key prefix of the leasing protocol.");
+    static final Setting<String> EXPERIMENTAL_LEASING_PREFIX = GRPC_PROXY
+            .withSupport(UNSUPPORTED)
+            .text("experimental-leasing-prefix", "", "Key prefix of the leasing protocol.");
     public static final Setting<Boolean> EXPERIMENTAL_ENABLE_GRPC_LOGGING = GRPC_PROXY.bool(
             "experimental-enable-grpc-logging", "false", "Log the method, client and status of every call.");
     public static final Setting<Boolean> DEBUG = GRPC_PROXY.bool("debug", "false", "Log at debug level.");

@@ -15,24 +15,24 @@ public record ReleaseDefaults(Settings settings, Version release) {
     private static final long SMALL_SNAPSHOT_COUNT = 10_000;
 
     public boolean preVote(boolean configured) {
-        return configured || applies(Feature.PRE_VOTE_BY_DEFAULT, MemberSetting.PRE_VOTE);
+        return configured || usesDefaultOf(Feature.PRE_VOTE_BY_DEFAULT, MemberSetting.PRE_VOTE);
     }
 
     public long snapshotCount(long configured) {
-        return configured == SNAPSHOT_COUNT && applies(Feature.SMALL_SNAPSHOT_COUNT, MemberSetting.SNAPSHOT_COUNT)
+        return configured == SNAPSHOT_COUNT && usesDefaultOf(Feature.SMALL_SNAPSHOT_COUNT, MemberSetting.SNAPSHOT_COUNT)
                 ? SMALL_SNAPSHOT_COUNT
                 : configured;
     }
 
     public Config.Web web(Config.Web configured) {
-        return configured.origins().isEmpty() && applies(Feature.ANY_ORIGIN_BY_DEFAULT, MemberSetting.CORS)
+        return configured.origins().isEmpty() && usesDefaultOf(Feature.ANY_ORIGIN_BY_DEFAULT, MemberSetting.CORS)
                 ? new Config.Web(List.of("*"), configured.hosts())
                 : configured;
     }
 
     public Retention retention(Retention configured) {
         return configured.equals(Retention.ALL)
-                        && applies(Feature.PERIODIC_COMPACTION_BY_DEFAULT, MemberSetting.AUTO_COMPACTION_MODE)
+                        && usesDefaultOf(Feature.PERIODIC_COMPACTION_BY_DEFAULT, MemberSetting.AUTO_COMPACTION_MODE)
                 ? settings.retentionWithoutMode
                 : configured;
     }
@@ -45,7 +45,7 @@ public record ReleaseDefaults(Settings settings, Version release) {
                 : Long.MAX_VALUE;
     }
 
-    private boolean applies(Feature feature, Setting<?> flag) {
+    private boolean usesDefaultOf(Feature feature, Setting<?> flag) {
         return feature.in(release) && !settings.isSet(flag);
     }
 }

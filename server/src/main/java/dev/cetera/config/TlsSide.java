@@ -23,10 +23,10 @@ public final class TlsSide {
     final Setting<String> crlFile;
     private final FlagGroup group = new FlagGroup();
     /// `--help` lists the revocation lists of both sides last.
-    private final FlagGroup revocation = new FlagGroup();
+    private final FlagGroup crlGroup = new FlagGroup();
 
     private TlsSide(String role, String prefix) {
-        var served = group.as(CONFIG_COMPONENT);
+        var served = group.withSupport(CONFIG_COMPONENT);
         var connections = role + " connections";
         caFile = served.text(
                 prefix + "ca-file",
@@ -53,14 +53,13 @@ public final class TlsSide {
                 prefix + "trusted-ca-file", "", "Path to the trusted CA certificates for " + connections + ".");
         autoTls = served.bool(
                 prefix + "auto-tls", "false", "Generate a self-signed certificate for " + connections + ".");
-        crlFile = revocation
-                .as(CONFIG_COMPONENT)
+        crlFile = crlGroup.withSupport(CONFIG_COMPONENT)
                 .text(role + "-crl-file", "", "Path to the revocation list for " + role + " certificates.");
     }
 
     /// Returns the flags of both sides, in the order of `--help`.
     static List<FlagSpec> flags() {
-        return Stream.of(CLIENT.group, PEER.group, CLIENT.revocation, PEER.revocation)
+        return Stream.of(CLIENT.group, PEER.group, CLIENT.crlGroup, PEER.crlGroup)
                 .flatMap(part -> part.flags().stream())
                 .toList();
     }

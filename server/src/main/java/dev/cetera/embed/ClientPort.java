@@ -133,7 +133,7 @@ final class ClientPort implements AutoCloseable {
     /// Starts to serve requests.
     ///
     /// @param registry the result of [#register]
-    void serve(NodeFactory.Running member, HandlerRegistry registry, Consumer<LogLevel> onLogLevelChange)
+    void serve(NodeFactory.RunningMember member, HandlerRegistry registry, Consumer<LogLevel> onLogLevelChange)
             throws BindFailure {
         var node = member.node();
         v2.set(new V2Api(
@@ -143,7 +143,7 @@ final class ClientPort implements AutoCloseable {
                 metrics.v2,
                 TimeSource.system(),
                 member.interceptor()));
-        var router = OpsRoutes.client(node, metrics, onLogLevelChange);
+        var router = OpsRoutes.forClientPort(node, metrics, onLogLevelChange);
         port.serve(registry, config.profiling() == Profiling.SERVED ? OpsRoutes.withPprof(router) : router);
     }
 

@@ -46,7 +46,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// A member on the real file system, together with its watch service. Thread-safe.
-final class DiskMember implements NodeFactory.Running {
+final class DiskMember implements NodeFactory.RunningMember {
     private static final Log LOG = Log.of("auth");
     private static final Log FILE_LOG = Log.of("pkg/fileutil");
 

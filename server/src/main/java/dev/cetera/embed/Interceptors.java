@@ -143,7 +143,7 @@ final class Interceptors implements AutoCloseable {
         var reloader = new LimitsReloader(Path.of(path), limits);
         closers.add(reloader::close);
         chain.add(limits);
-        LimitMetrics.bindLimits(metrics.registry(), limits::uses, reloader::isValid);
+        LimitMetrics.bindLimits(metrics.registry(), limits::usages, reloader::isValid);
     }
 
     RequestInterceptor chain() {

@@ -19,7 +19,8 @@ final class JoinSignatures {
 
     /// Returns the request unchanged if the member has no certificate that a CA may have issued.
     static JoinRequest sign(Config config, JoinRequest request) throws IOException {
-        var tls = TlsSettings.outgoing(config, TlsSide.CLIENT, config.security().clients());
+        var tls = TlsSettings.outgoingTls(
+                config, TlsSide.CLIENT, config.security().clients());
         boolean hasClusterCa = TlsSettings.hasClusterCa(config);
         if (tls.isEmpty() && !hasClusterCa) {
             return request;

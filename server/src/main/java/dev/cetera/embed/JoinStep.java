@@ -167,7 +167,7 @@ final class JoinStep {
             reply.accept(NOT_JOINED);
         };
         return new HttpRouter(
-                Map.of(AutopilotEndpoints.REPORT, AutopilotEndpoints.report(joiner::report), "/", defaultHandler));
+                Map.of(AutopilotEndpoints.REPORT_PATH, AutopilotEndpoints.report(joiner::report), "/", defaultHandler));
     }
 
     private static HttpRouter probeRoutes() {

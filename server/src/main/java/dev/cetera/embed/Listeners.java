@@ -76,7 +76,7 @@ public final class Listeners {
                 Stream.concat(config.addresses().listenClient().stream(), httpUrls().stream())
                         .toList());
         // Validation only: etcd's gateway dials with this certificate, but Cetera's gateway runs in process.
-        var _ = TlsSettings.outgoing(config, TlsSide.CLIENT, clientTlsConfig);
+        var _ = TlsSettings.outgoingTls(config, TlsSide.CLIENT, clientTlsConfig);
     }
 
     /// Returns the URLs that serve only HTTP to clients. If there are any, the other client URLs serve only gRPC.
@@ -124,7 +124,7 @@ public final class Listeners {
             return memberCertificates.client(Port.PEER, policy, TlsSettings.peerNames(config));
         }
         return ClientTls.open(
-                TlsSettings.outgoing(config, TlsSide.PEER, peerTlsConfig),
+                TlsSettings.outgoingTls(config, TlsSide.PEER, peerTlsConfig),
                 policy,
                 TlsSettings.peerNames(config),
                 Discovery.peerServerName(config));
@@ -140,8 +140,8 @@ public final class Listeners {
                 || !clientTlsConfig.trust().isEmpty()
                 || !clientTlsConfig.authority().isEmpty();
         var tlsConfig = hasClientTls
-                ? TlsSettings.outgoing(config, TlsSide.CLIENT, clientTlsConfig)
-                : TlsSettings.outgoing(config, TlsSide.PEER, peerTlsConfig);
+                ? TlsSettings.outgoingTls(config, TlsSide.CLIENT, clientTlsConfig)
+                : TlsSettings.outgoingTls(config, TlsSide.PEER, peerTlsConfig);
         return ClientTls.open(tlsConfig, policy, AllowedNames.ANY, "");
     }
 
@@ -285,7 +285,7 @@ public final class Listeners {
                     () -> memberCertificates.ca().firstExpiry());
         }
         return CertificateExpiry.of(
-                List.of(clientTlsConfig, peerTlsConfig, TlsSettings.outgoing(config, TlsSide.PEER, peerTlsConfig)));
+                List.of(clientTlsConfig, peerTlsConfig, TlsSettings.outgoingTls(config, TlsSide.PEER, peerTlsConfig)));
     }
 
     /// Returns the state of the cluster CA file; empty without `--cluster-ca`.

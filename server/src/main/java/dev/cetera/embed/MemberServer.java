@@ -52,7 +52,7 @@ final class MemberServer {
     // Each is null until the start has got that far.
     private volatile @Nullable PeerPort peerListener;
     private volatile @Nullable ClientPort clientListener;
-    private volatile NodeFactory.@Nullable Running member;
+    private volatile NodeFactory.@Nullable RunningMember member;
 
     /// Null if the member has a WAL from an earlier start.
     private volatile @Nullable FirstStart firstStart;
@@ -165,7 +165,7 @@ final class MemberServer {
         if (!warmsUp()) {
             return CompletableFuture.completedFuture(null);
         }
-        var shape = new ScratchCluster.Shape(
+        var shape = new ScratchCluster.ClusterSpec(
                 release.get(),
                 node.members().size() > 1,
                 !config.addresses().listenClient().stream().allMatch(Url::isSecure),
@@ -231,7 +231,7 @@ final class MemberServer {
     }
 
     private void serve(
-            NodeFactory.Running running,
+            NodeFactory.RunningMember running,
             ClientPort clients,
             HandlerRegistry registry,
             Consumer<LogLevel> onLogLevelChange) {
@@ -261,7 +261,7 @@ final class MemberServer {
         for (var url : config.addresses().listenMetrics()) {
             var port = HttpListener.bind(eventLoops, listeners.metricsAddress(url), ConnectionTimeouts.DEFAULT);
             metricsListeners.add(port);
-            port.serve(OpsRoutes.metrics(node, metrics, () -> delaysClients));
+            port.serve(OpsRoutes.forMetricsPort(node, metrics, () -> delaysClients));
             LOG.info("listening for metrics on " + url);
         }
     }

@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 
 /// Connects the metrics that are read at each scrape, and those of the change feed, to their sources. Thread-safe.
 record MetricsBinder(Metrics metrics) {
-    private static final RangeQuery NUMBER_OF_KEYS =
+    private static final RangeQuery KEY_COUNT_QUERY =
             RangeQuery.between(new byte[1], new byte[1]).countOnly();
 
     /// Counts the changes made by one entry.
@@ -165,7 +165,7 @@ record MetricsBinder(Metrics metrics) {
     /// Returns the number of keys, which the index provides without a scan.
     private static double keyCount(Store store) {
         try {
-            return store.range(NUMBER_OF_KEYS) instanceof Outcome.Success<RangeResult>(var result)
+            return store.range(KEY_COUNT_QUERY) instanceof Outcome.Success<RangeResult>(var result)
                     ? result.count()
                     : Double.NaN;
         } catch (IOException e) {

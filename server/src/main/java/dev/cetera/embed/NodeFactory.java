@@ -26,7 +26,7 @@ public interface NodeFactory {
             RaftTransport transport, PeerClient peerClient, PresentedRelease release, Runnable acceptClients) {}
 
     /// A member that has been started.
-    interface Running {
+    interface RunningMember {
         Node node();
 
         /// Returns the receiver of Raft messages from peers.
@@ -64,6 +64,6 @@ public interface NodeFactory {
     /// @param onFatal called once, from any thread, if the member cannot continue (a failed sync, a violated
     ///     invariant), or with a [dev.cetera.node.RemovedException] if it was removed from its cluster
     /// @throws IOException if the data directory is unusable; the message is meant for the operator
-    Running start(Config config, Metrics metrics, PeerAccess peerAccess, Consumer<Throwable> onFatal)
+    RunningMember start(Config config, Metrics metrics, PeerAccess peerAccess, Consumer<Throwable> onFatal)
             throws IOException;
 }

@@ -100,7 +100,7 @@ final class PeerPort implements AutoCloseable {
     }
 
     /// Serves the peers' requests and starts the exchange of raft messages.
-    void serve(NodeFactory.Running member, Services services) throws IOException {
+    void serve(NodeFactory.RunningMember member, Services services) throws IOException {
         var node = member.node();
         var clientTls = listeners.remoteClientTls();
         port.serve(

@@ -38,7 +38,7 @@ final class ScratchCluster implements AutoCloseable {
     private static final int HEARTBEAT_MILLIS = 20;
 
     private final Path directory;
-    private final Shape shape;
+    private final ClusterSpec shape;
     private final List<Cetera> members = new ArrayList<>();
     private final EventLoops clientLoops;
 
@@ -47,9 +47,9 @@ final class ScratchCluster implements AutoCloseable {
     /// @param replicated whether its cluster has other members
     /// @param plaintext whether it serves clients without TLS
     /// @param tls null without TLS; without certificate files, the members generate their own
-    record Shape(Version release, boolean replicated, boolean plaintext, Config.@Nullable Tls tls) {}
+    record ClusterSpec(Version release, boolean replicated, boolean plaintext, Config.@Nullable Tls tls) {}
 
-    ScratchCluster(Path directory, Shape shape) {
+    ScratchCluster(Path directory, ClusterSpec shape) {
         this.directory = directory;
         this.shape = shape;
         this.clientLoops = EventLoops.withSocketDirectory(directory);

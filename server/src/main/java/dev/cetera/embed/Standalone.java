@@ -33,7 +33,7 @@ public final class Standalone {
     }
 
     /// The [NodeFactory] of a member on the real file system.
-    public static NodeFactory.Running openMember(
+    public static NodeFactory.RunningMember openMember(
             Config config, Metrics metrics, NodeFactory.PeerAccess peerAccess, Consumer<Throwable> onFatal)
             throws IOException {
         return DiskMember.start(config, metrics, peerAccess, onFatal);

@@ -68,7 +68,7 @@ final class TlsSettings {
 
     /// Returns the TLS settings for outgoing connections, with the separate client certificate if one is
     /// configured.
-    static Config.Tls outgoing(Config config, TlsSide flags, Config.Tls tls) throws IOException {
+    static Config.Tls outgoingTls(Config config, TlsSide flags, Config.Tls tls) throws IOException {
         var certificate = config.settings().get(flags.clientCertFile);
         var key = config.settings().get(flags.clientKeyFile);
         if (tls.auto() || tls.isEmpty() || (certificate.isEmpty() && key.isEmpty())) {

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class WarmUp {
     private static final Log LOG = Log.of("embed");
     private static final long POLL_MILLIS = 20;
-    private static final String UNDER_LOAD = "the member is under load";
+    private static final String UNDER_LOAD_REASON = "the member is under load";
 
     /// How long a member that stops waits for the deletion of the temporary files.
     private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(2);
@@ -52,7 +52,7 @@ final class WarmUp {
     }
 
     private final Limits limits;
-    private final ScratchCluster.Shape shape;
+    private final ScratchCluster.ClusterSpec shape;
     private final BooleanSupplier clusterServes;
     private final LongSupplier realRequests;
     private final CompletableFuture<Void> mayServe = new CompletableFuture<>();
@@ -69,7 +69,7 @@ final class WarmUp {
     /// @param clusterServes whether clients can use other members instead. From the first time that it
     ///     returns false, this member serves
     /// @param realRequests the number of requests that the real member has received or replicated
-    WarmUp(Limits limits, ScratchCluster.Shape shape, BooleanSupplier clusterServes, LongSupplier realRequests) {
+    WarmUp(Limits limits, ScratchCluster.ClusterSpec shape, BooleanSupplier clusterServes, LongSupplier realRequests) {
         this.limits = limits;
         this.shape = shape;
         this.clusterServes = clusterServes;
@@ -120,7 +120,7 @@ final class WarmUp {
                 .completeOnTimeout("", GRACE_MILLIS, TimeUnit.MILLISECONDS)
                 .join();
         if (realRequests.getAsLong() - requestsBefore >= LOAD_REQUESTS) {
-            stop(UNDER_LOAD);
+            stop(UNDER_LOAD_REASON);
         }
     }
 
@@ -134,7 +134,7 @@ final class WarmUp {
                 windowStartNanos = now;
                 requestsBefore = requests;
             } else if (requests - requestsBefore >= LOAD_REQUESTS) {
-                stop(UNDER_LOAD);
+                stop(UNDER_LOAD_REASON);
             }
             checkHeap();
             if (stopReason.isDone() || now - startNanos >= limits.delay().toNanos() || !clusterServes.getAsBoolean()) {

@@ -194,16 +194,16 @@ final class ChunkedResponses {
             var reservation = account.reserve(
                     () -> context.executor().execute(() -> writer.abort(id, Http2Error.ENHANCE_YOUR_CALM)));
             chunkReservation = reservation;
-            long bytes = chunkBudget.capped(HeapSize.ofArray(Math.min(remainingBytes, EXPECTED_CHUNK_BYTES)));
+            long bytes = chunkBudget.capToLimit(HeapSize.ofArray(Math.min(remainingBytes, EXPECTED_CHUNK_BYTES)));
             if (remainingBytes <= OVERSIZED_BYTES || (reservation.pin() && reservation.admit(bytes))) {
-                source.dependent(size, this);
+                source.nextChunk(size, this);
                 return;
             }
             waitingReservation = reservation;
             reservation.await(bytes, context.executor(), admitted -> {
                 waitingReservation = null;
                 if (admitted && !finished) {
-                    source.dependent(size, this);
+                    source.nextChunk(size, this);
                 } else {
                     onFailure();
                 }

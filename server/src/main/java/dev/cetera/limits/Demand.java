@@ -21,7 +21,7 @@ final class Demand {
 
     /// Returns the size of a live key, or [KeySizes#ABSENT].
     interface Sizes {
-        long current(ByteString key) throws IOException;
+        long storedBytes(ByteString key) throws IOException;
     }
 
     private final Message request;
@@ -79,7 +79,7 @@ final class Demand {
 
     private long currentSize(PutRequest put) {
         try {
-            return ++lookupCount > MAX_LOOKUPS ? KeySizes.ABSENT : sizes.current(put.getKey());
+            return ++lookupCount > MAX_LOOKUPS ? KeySizes.ABSENT : sizes.storedBytes(put.getKey());
         } catch (IOException _) {
             return KeySizes.ABSENT; // the store is closed or damaged, which stops the member
         }

@@ -108,7 +108,7 @@ public final class LimitInterceptor implements RequestInterceptor, ChangeListene
         return admit(
                 rules,
                 request.client(),
-                new Demand(request.equivalent(), node.v2().store().sizes()::sizeOf));
+                new Demand(request.v3Equivalent(), node.v2().store().sizes()::sizeOf));
     }
 
     private Demand demand(ClientRequest request) {
@@ -170,7 +170,7 @@ public final class LimitInterceptor implements RequestInterceptor, ChangeListene
         prefixSizes.values().forEach(size -> size.onResync(revision));
     }
 
-    public List<LimitMetrics.Usage> uses() {
+    public List<LimitMetrics.Usage> usages() {
         long now = nanoClock.getAsLong();
         return rules.stream()
                 .map(rule -> new LimitMetrics.Usage(

@@ -78,11 +78,11 @@ public final class MemoryBudget {
     /// Returns how much to reserve for a message whose length is declared but whose body has not arrived. Reserving
     /// in advance lets an admitted request complete; the cap keeps a false length from taking the whole budget.
     public long upfrontBytes(long declaredBytes) {
-        return capped(4 * declaredBytes) / 4;
+        return capToLimit(4 * declaredBytes) / 4;
     }
 
     /// Returns `bytes`, or the most that one reservation can have now.
-    public long capped(long bytes) {
+    public long capToLimit(long bytes) {
         return bytes <= share.guaranteedBytes() ? bytes : Math.min(bytes, share.limitBytes());
     }
 

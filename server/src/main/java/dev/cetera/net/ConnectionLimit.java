@@ -69,7 +69,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     private final LongSupplier maxConnections;
 
     /// The limit while no other budget borrows.
-    private final long ceiling;
+    private final long unsharedMaxConnections;
 
     private final HeapShare share;
     private final long connectionBytes;
@@ -103,7 +103,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         boolean register(Channel connection, LongSupplier maxConnections) {
             var serverChannel = connection.parent();
             synchronized (this) {
-                awaitingRequest.put(connection, now(serverChannel));
+                awaitingRequest.put(connection, nowNanos(serverChannel));
                 if (open.incrementAndGet() < maxConnections.getAsLong()) {
                     return true;
                 }
@@ -119,7 +119,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
             return false;
         }
 
-        private static long now(Channel serverChannel) {
+        private static long nowNanos(Channel serverChannel) {
             return serverChannel.eventLoop().ticker().nanoTime();
         }
 
@@ -133,7 +133,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
                     evicting.remove(serverChannel);
                     return;
                 }
-                long now = now(serverChannel);
+                long now = nowNanos(serverChannel);
                 for (var iterator = awaitingRequest.entrySet().iterator(); iterator.hasNext(); ) {
                     var entry = iterator.next();
                     if (now - entry.getValue() < GRACE_NANOS || oldest.size() > open.get() / EVICTION_DIVISOR) {
@@ -174,11 +174,11 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
 
     private ConnectionLimit(
             LongSupplier maxConnections,
-            long ceiling,
+            long unsharedMaxConnections,
             HeapShare share,
             long connectionBytes,
             ConnectionCounter counter) {
-        this.ceiling = ceiling;
+        this.unsharedMaxConnections = unsharedMaxConnections;
         this.maxConnections = maxConnections;
         this.share = share;
         this.connectionBytes = connectionBytes;
@@ -249,7 +249,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     /// Returns the higher limit for peers, which shares this limit's count. It does not fall with the pool, so
     /// that memory pressure cannot lock peers out.
     ConnectionLimit forPeers() {
-        long peerLimit = ceiling + PEER_RESERVED_FDS;
+        long peerLimit = unsharedMaxConnections + PEER_RESERVED_FDS;
         return new ConnectionLimit(() -> peerLimit, peerLimit, share, connectionBytes, counter);
     }
 

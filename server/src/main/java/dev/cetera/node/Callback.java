@@ -37,7 +37,7 @@ public interface Callback<T> {
     }
 
     /// Returns a callback that runs `action` and then completes `callback` with the same result.
-    static <T> Callback<T> after(Runnable action, Callback<T> callback) {
+    static <T> Callback<T> runBefore(Runnable action, Callback<T> callback) {
         return new Callback<>() {
             @Override
             public void onSuccess(T value) {

@@ -42,7 +42,7 @@ public final class CompletableFutures {
     }
 
     /// Runs a blocking operation on an executor, and returns its result like [#of].
-    public static <T> CompletableFuture<T> on(BlockingExecutor executor, Operation<T> operation) {
+    public static <T> CompletableFuture<T> runOn(BlockingExecutor executor, Operation<T> operation) {
         return of(callback -> executor.submit(callback, () -> {
             switch (operation.run()) {
                 case Outcome.Success<T>(var value) -> callback.onSuccess(value);

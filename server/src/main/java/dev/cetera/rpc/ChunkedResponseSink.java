@@ -14,7 +14,7 @@ public interface ChunkedResponseSink {
     Attributes.Key<ChunkedResponseSink> KEY = Attributes.Key.create("cetera-outlet");
 
     /// The call attribute that holds the stream ID, for a call that may reach its service after it has started.
-    Attributes.Key<Integer> STREAM = Attributes.Key.create("cetera-stream");
+    Attributes.Key<Integer> STREAM_ID = Attributes.Key.create("cetera-stream");
 
     /// Produces one message in chunks.
     interface Source {
@@ -22,7 +22,7 @@ public interface ChunkedResponseSink {
         ///
         /// @param bytes the preferred maximum size; an indivisible chunk may be larger
         /// @param chunkConsumer called exactly once
-        void dependent(int bytes, ChunkConsumer chunkConsumer);
+        void nextChunk(int bytes, ChunkConsumer chunkConsumer);
 
         /// Called when the whole message has been passed to the connection, so that the call may be closed.
         void onSent();
@@ -93,7 +93,7 @@ public interface ChunkedResponseSink {
 
     /// Returns the stream ID of a call that is being passed to its service, or 0 if it has none.
     static int streamId(ServerCall<?, ?> call) {
-        var streamId = call.getAttributes().get(STREAM);
+        var streamId = call.getAttributes().get(STREAM_ID);
         var sink = of(call);
         return streamId != null ? streamId : sink != null ? sink.startingStreamId() : 0;
     }

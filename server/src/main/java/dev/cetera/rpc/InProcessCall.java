@@ -183,7 +183,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
 
     private void produceChunk() {
         if (chunkSource != null) {
-            chunkSource.dependent(CHUNK_BYTES, new ChunkReceiver());
+            chunkSource.nextChunk(CHUNK_BYTES, new ChunkReceiver());
         }
     }
 
@@ -317,7 +317,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
 
         ServerSide(MethodDescriptor<R, S> serverMethod) {
             this.serverMethod = serverMethod;
-            this.callAttributes = InProcessChannel.BYTES.equals(method.getResponseMarshaller())
+            this.callAttributes = InProcessChannel.MARSHALLER.equals(method.getResponseMarshaller())
                     ? attributes.toBuilder()
                             .set(ChunkedResponseSink.KEY, new ChunkedSink())
                             .build()

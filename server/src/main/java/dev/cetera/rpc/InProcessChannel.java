@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class InProcessChannel {
     /// A marshaller that leaves responses encoded; the caller owns each array. A large range response arrives as
     /// several arrays, which are split at field boundaries and form the message when concatenated.
-    public static final MethodDescriptor.Marshaller<byte[]> BYTES = new MethodDescriptor.Marshaller<>() {
+    public static final MethodDescriptor.Marshaller<byte[]> MARSHALLER = new MethodDescriptor.Marshaller<>() {
         @Override
         public InputStream stream(byte[] value) {
             return new ByteArrayMessage(value);
@@ -33,14 +33,15 @@ public final class InProcessChannel {
         }
     };
 
-    /// A listener that consumes the large messages of a streaming call in parts, with [#BYTES] as its marshaller.
+    /// A listener that consumes the large messages of a streaming call in parts, with [#MARSHALLER] as its
+    /// marshaller.
     public interface PartListener {
-        /// Receives a part that ends at a field boundary. It counts as one of the requested messages. The last part
-        /// arrives as a message.
+        /// Receives a part that ends at a field boundary. It counts as one of the requested messages. The last
+        /// part arrives as a message.
         void onPart(byte[] part);
 
-        /// Called before each chunk of a large unary response is read, which happens when the listener runs `produce`.
-        /// The chunk arrives as a message.
+        /// Called before each chunk of a large unary response is read, which happens when the listener runs
+        /// `produce`. The chunk arrives as a message.
         ///
         /// @param remainingBytes the size of all further chunks
         void beforeChunk(long remainingBytes, Runnable produce);

@@ -17,16 +17,16 @@ public final class ReleaseErrors {
     private static final Map<String, Change> CHANGES = Map.of(
             Refusal.OLD_AUTH_REVISION.text(),
                     new Change(Feature.CODED_AUTH_ERRORS, Refusal.AUTH_STORE_REVISION_OLD.status()),
-            Refusal.RAW_USER_EMPTY.text(), maintenance(Refusal.USER_EMPTY.status()),
-            Refusal.RAW_PERMISSION_DENIED.text(), maintenance(Refusal.PERMISSION_DENIED.status()),
-            Refusal.RAW_USER_NOT_FOUND.text(), maintenance(Refusal.USER_NOT_FOUND.status()),
-            Refusal.RAW_INVALID_TOKEN.text(), maintenance(Refusal.INVALID_TOKEN.status()),
+            Refusal.RAW_USER_EMPTY.text(), maintenanceChange(Refusal.USER_EMPTY.status()),
+            Refusal.RAW_PERMISSION_DENIED.text(), maintenanceChange(Refusal.PERMISSION_DENIED.status()),
+            Refusal.RAW_USER_NOT_FOUND.text(), maintenanceChange(Refusal.USER_NOT_FOUND.status()),
+            Refusal.RAW_INVALID_TOKEN.text(), maintenanceChange(Refusal.INVALID_TOKEN.status()),
             Refusal.NOT_CAPABLE.text(),
-                    maintenance(Status.FAILED_PRECONDITION.withDescription(Refusal.NOT_CAPABLE.text())));
+                    maintenanceChange(Status.FAILED_PRECONDITION.withDescription(Refusal.NOT_CAPABLE.text())));
 
     private ReleaseErrors() {}
 
-    private static Change maintenance(Status status) {
+    private static Change maintenanceChange(Status status) {
         return new Change(Feature.CODED_MAINTENANCE_ERRORS, status);
     }
 

@@ -22,7 +22,7 @@ import java.io.InputStream;
 /// request can be rejected with etcd's error message.
 public final class RequestParser {
     /// A pass-through marshaller. The stream must be read before the listener method that received it returns.
-    public static final MethodDescriptor.Marshaller<InputStream> BYTES = new MethodDescriptor.Marshaller<>() {
+    public static final MethodDescriptor.Marshaller<InputStream> MARSHALLER = new MethodDescriptor.Marshaller<>() {
         @Override
         public InputStream stream(InputStream value) {
             return value;

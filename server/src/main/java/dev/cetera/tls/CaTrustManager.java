@@ -34,7 +34,7 @@ final class CaTrustManager extends X509ExtendedTrustManager {
     /// Trusts the CAs in these files, or the system's if there is no file.
     static CaTrustManager of(List<String> files, AllowedNames allowedNames) throws TlsException {
         if (!files.isEmpty()) {
-            return trusting(read(files), allowedNames);
+            return ofCertificates(read(files), allowedNames);
         }
         var systemRoots = SystemRoots.of(System.getenv());
         try {
@@ -47,7 +47,7 @@ final class CaTrustManager extends X509ExtendedTrustManager {
         }
     }
 
-    static CaTrustManager trusting(List<X509Certificate> cas, AllowedNames allowedNames) {
+    static CaTrustManager ofCertificates(List<X509Certificate> cas, AllowedNames allowedNames) {
         var verifier = new CertificateVerifier(cas);
         return new CaTrustManager(verifier, verifier.roots(), allowedNames);
     }

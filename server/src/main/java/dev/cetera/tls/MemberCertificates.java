@@ -136,7 +136,7 @@ public final class MemberCertificates {
         private T create(IssuedCertificate certificate) throws TlsException {
             return factory.create(
                     certificate.certifiedKey(),
-                    CaTrustManager.trusting(certificate.ca().trusted(port), allowedNames));
+                    CaTrustManager.ofCertificates(certificate.ca().trusted(port), allowedNames));
         }
 
         @Override

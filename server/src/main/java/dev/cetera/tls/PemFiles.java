@@ -32,7 +32,7 @@ final class PemFiles {
             }
 
             @Override
-            public void e(Exception error) {
+            public void onError(Exception error) {
                 LOG.warning("failed to reload the changed TLS files; keeping the previous ones (" + error.getMessage()
                         + ")");
             }

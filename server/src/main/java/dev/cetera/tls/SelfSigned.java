@@ -75,7 +75,7 @@ public final class SelfSigned {
         var generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(new ECGenParameterSpec("secp521r1"));
         var pair = generator.generateKeyPair();
-        write(key, "EC PRIVATE KEY", sec1(pair));
+        write(key, "EC PRIVATE KEY", encodeSec1(pair));
         write(certificate, "CERTIFICATE", createCertificate(pair, hosts, validity));
     }
 
@@ -134,7 +134,7 @@ public final class SelfSigned {
     }
 
     /// Encodes the private key in SEC 1 format, which Go reads and writes.
-    private static byte[] sec1(KeyPair pair) throws IOException {
+    private static byte[] encodeSec1(KeyPair pair) throws IOException {
         var point = SubjectPublicKeyInfo.getInstance(pair.getPublic().getEncoded())
                 .getPublicKeyData()
                 .getBytes();

@@ -77,7 +77,7 @@ public final class Accounting implements RequestInterceptor {
 
     @Override
     public void v2KeyCompleted(V2KeyRequest request, long elapsedNanos, @Nullable V2Event change) {
-        long bytesWritten = change == null ? 0 : writtenBytes(request.equivalent());
+        long bytesWritten = change == null ? 0 : writtenBytes(request.v3Equivalent());
         window.addRequest(
                 System.nanoTime(), request.client(), prefixes.of(request.key()), elapsedNanos, 0, bytesWritten);
     }

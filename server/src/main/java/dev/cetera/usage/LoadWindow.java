@@ -111,8 +111,8 @@ final class LoadWindow {
         if (slots.isEmpty() || slots.getLast().startNanos != slotStartNanos) {
             slots.add(new Slot(
                     slotStartNanos,
-                    new HeavyHitters<>(Totals.MEASURES, SKETCH_SIZE),
-                    new HeavyHitters<>(Totals.MEASURES, SKETCH_SIZE)));
+                    new HeavyHitters<>(Totals.MEASURE_COUNT, SKETCH_SIZE),
+                    new HeavyHitters<>(Totals.MEASURE_COUNT, SKETCH_SIZE)));
         }
         var slot = slots.getLast();
         pending.forEach((source, totals) -> {

@@ -5,7 +5,7 @@ import dev.cetera.api.ceterapb.Load;
 /// The sums of the measures for one prefix or client. Not thread-safe.
 final class Totals {
     /// The number of values in [#toArray].
-    static final int MEASURES = 5;
+    static final int MEASURE_COUNT = 5;
 
     long requests;
     long readBytes;

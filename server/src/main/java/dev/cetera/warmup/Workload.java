@@ -75,7 +75,7 @@ public final class Workload implements AutoCloseable {
     /// Reads one key on each connection.
     public void get() throws IOException, InterruptedException {
         for (var connection : connections) {
-            call(connection, KVGrpc.getRangeMethod(), Requests.get(number(), false));
+            call(connection, KVGrpc.getRangeMethod(), Requests.get(randomNumber(), false));
         }
     }
 
@@ -105,7 +105,7 @@ public final class Workload implements AutoCloseable {
                         .setProgressRequest(WatchProgressRequest.getDefaultInstance())
                         .build());
         connection.send(watch, Requests.watchObjects(revision));
-        maintain(connection, lease, revision);
+        sendRareRequests(connection, lease, revision);
         connection.send(
                 watch,
                 WatchRequest.newBuilder()
@@ -133,14 +133,14 @@ public final class Workload implements AutoCloseable {
                 .getHeader()
                 .getRevision();
         call(connection, KVGrpc.getRangeMethod(), Requests.page(0, 0));
-        call(connection, KVGrpc.getRangeMethod(), Requests.page(number(), revision));
+        call(connection, KVGrpc.getRangeMethod(), Requests.page(randomNumber(), revision));
         return revision;
     }
 
     private Call watch(Connection connection, long revision) throws IOException, InterruptedException {
         var watch = connection.start(WatchGrpc.getWatchMethod(), Requests.watchObjects(revision + 1));
         for (int i = 0; i < KEY_WATCHERS; i++) {
-            connection.send(watch, Requests.watchKey(number()));
+            connection.send(watch, Requests.watchKey(randomNumber()));
         }
         connection.flush();
         await(watch);
@@ -162,19 +162,20 @@ public final class Workload implements AutoCloseable {
     private Call start(Connection connection, long lease) throws IOException, InterruptedException {
         int percent = random.nextInt(100);
         if (percent < 55) {
-            return connection.start(KVGrpc.getPutMethod(), Requests.put(number()));
+            return connection.start(KVGrpc.getPutMethod(), Requests.put(randomNumber()));
         } else if (percent < 82) {
-            return connection.start(KVGrpc.getRangeMethod(), Requests.get(number(), percent < 60));
+            return connection.start(KVGrpc.getRangeMethod(), Requests.get(randomNumber(), percent < 60));
         } else if (percent < 98) {
-            return connection.start(KVGrpc.getTxnMethod(), Requests.update(number(), lease));
+            return connection.start(KVGrpc.getTxnMethod(), Requests.update(randomNumber(), lease));
         } else if (percent < 99) {
-            return connection.start(KVGrpc.getTxnMethod(), Requests.deleteObject(number()));
+            return connection.start(KVGrpc.getTxnMethod(), Requests.deleteObject(randomNumber()));
         }
-        return connection.start(KVGrpc.getDeleteRangeMethod(), Requests.delete(number()));
+        return connection.start(KVGrpc.getDeleteRangeMethod(), Requests.delete(randomNumber()));
     }
 
     /// Sends the requests that are rare, but whose first use would be slow.
-    private void maintain(Connection connection, long lease, long revision) throws IOException, InterruptedException {
+    private void sendRareRequests(Connection connection, long lease, long revision)
+            throws IOException, InterruptedException {
         call(connection, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
         call(connection, MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance());
         call(connection, ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
@@ -192,7 +193,7 @@ public final class Workload implements AutoCloseable {
                 CompactionRequest.newBuilder().setRevision(revision).build());
     }
 
-    private int number() {
+    private int randomNumber() {
         return random.nextInt(Integer.MAX_VALUE);
     }
 

@@ -164,7 +164,7 @@ class AutopilotTest {
     }
 
     @Test
-    void aJoinNeedsTheCertificateThatTheClientPortRequires() throws Exception {
+    void joinRequiresValidClientCertificate() throws Exception {
         var ca = new TestCa(dir, "ca");
         var certificate = ca.sign("member", TestCa.CertificateSpec.of("member"));
         String[] tls = {

@@ -73,7 +73,7 @@ class MemberBuilderTest {
     }
 
     @Test
-    void omittedSettingsAreDerived() {
+    void omittedSettingsAreDerivedFromNameAndUrls() {
         var config = Cetera.builder()
                 .name("a")
                 .peerUrls(PEER)

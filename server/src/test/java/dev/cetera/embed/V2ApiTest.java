@@ -83,7 +83,7 @@ final class V2ApiTest {
         "3.5, --enable-v2, 200",
         "3.6, --enable-v2, 404"
     })
-    void availabilityFollowsTheReleaseAndTheFlags(String release, String flag, int status) throws Exception {
+    void v2ApiIsServedDependingOnReleaseAndFlags(String release, String flag, int status) throws Exception {
         try (var member = start("--initial-cluster-release=" + release, flag)) {
             assertThat(send(member, "GET /v2/keys", "")).startsWith(status + " ");
             assertThat(send(member, "GET /v2/members", "")).startsWith(status + " ");
@@ -112,7 +112,7 @@ final class V2ApiTest {
     }
 
     @Test
-    void v3AuthClosesTheStoreUnlessTheApiIsEnabledExplicitly() throws Exception {
+    void v3AuthBlocksV2ApiUnlessExplicitlyEnabled() throws Exception {
         try (var member = start()) {
             assertThat(send(member, "PUT /v2/keys/a", "value=1")).startsWith("201 ");
             var auth = AuthGrpc.newBlockingStub(member.channel());

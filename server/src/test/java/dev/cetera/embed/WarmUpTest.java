@@ -119,9 +119,9 @@ class WarmUpTest {
         var certificate = new TestCa(dir, "ca").sign("member", TestCa.CertificateSpec.of("member", "example.test"));
         var tls = certificate.tlsConfig(dir.resolve("unused"));
         for (var shape : List.of(
-                new ScratchCluster.Shape(Releases.DEFAULT, false, true, null),
-                new ScratchCluster.Shape(Releases.NEWEST, false, false, Config.Tls.NONE),
-                new ScratchCluster.Shape(Releases.NEWEST, true, true, tls))) {
+                new ScratchCluster.ClusterSpec(Releases.DEFAULT, false, true, null),
+                new ScratchCluster.ClusterSpec(Releases.NEWEST, false, false, Config.Tls.NONE),
+                new ScratchCluster.ClusterSpec(Releases.NEWEST, true, true, tls))) {
             try (var cluster = new ScratchCluster(Files.createTempDirectory(scratch, ""), shape);
                     var workload = cluster.start()) {
                 workload.cycle(() -> true);
@@ -172,7 +172,7 @@ class WarmUpTest {
     }
 
     private WarmUp blockingWarmUp(WarmUp.Limits limits) {
-        var shape = new ScratchCluster.Shape(Releases.DEFAULT, false, true, null);
+        var shape = new ScratchCluster.ClusterSpec(Releases.DEFAULT, false, true, null);
         return new WarmUp(limits, shape, () -> true, () -> 0);
     }
 
@@ -195,7 +195,7 @@ class WarmUpTest {
     }
 
     @Test
-    void clientsWaitNoLongerThanTheDelay() {
+    void warmUpBlocksClientsOnlyUpToMaxDelay() {
         var warmUp = blockingWarmUp(limits(Long.MAX_VALUE, Duration.ofMillis(1)));
         try {
             assertThat(warmUp.start()).succeedsWithin(DEADLINE);

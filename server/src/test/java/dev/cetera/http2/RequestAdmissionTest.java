@@ -94,7 +94,7 @@ class RequestAdmissionTest {
     }
 
     @Test
-    void aLargeRequestGetsItsWindowWhenItHasMemory() throws Exception {
+    void largeRequestGetsWindowUpdateOnceMemoryIsReserved() throws Exception {
         var release = Budgets.fillAllBut(requestBudget, MIB / 2);
         sendStartOfLargePut(1);
         client.call(3, FrameClient.callHeaders("KV/Put"), put(10));

@@ -17,7 +17,7 @@ class LimitsFileTest {
     }
 
     @Test
-    void eachMaximumBecomesALimit() throws IOException {
+    void eachMaxFieldIsParsedAsOneLimit() throws IOException {
         var limits = parse("""
                 limits:
                   - prefix: /registry/events/

@@ -467,7 +467,7 @@ final class ClientPortTest {
                         eventLoops,
                         new MuxListener.Address(new InetSocketAddress(getLoopbackAddress(), 0), "127.0.0.1:0"),
                         new ConnectionTimeouts(300, 60_000, 60_000))) {
-            port.serve(OpsRoutes.client(server.node, server.metrics, _ -> {}));
+            port.serve(OpsRoutes.forClientPort(server.node, server.metrics, _ -> {}));
             try (var socket = new Socket()) {
                 socket.setSoTimeout(30_000);
                 socket.connect(port.address());

@@ -429,7 +429,7 @@ class SecurePortTest {
                         return new ServerCall.Listener<>() {};
                     }
                 }));
-        server.port.serve(registry, OpsRoutes.client(server.node, server.metrics, _ -> {}));
+        server.port.serve(registry, OpsRoutes.forClientPort(server.node, server.metrics, _ -> {}));
 
         assertThatThrownBy(() -> put(grpc(server, clientCertificate))).hasMessageContaining("ABORTED");
 

@@ -60,7 +60,9 @@ class SocketFileTest {
                 metrics,
                 List::of,
                 ConnectionTimeouts.DEFAULT);
-        port.serve(new Services(node, TestServer.LIMITS, metrics, List.of()), OpsRoutes.client(node, metrics, _ -> {}));
+        port.serve(
+                new Services(node, TestServer.LIMITS, metrics, List.of()),
+                OpsRoutes.forClientPort(node, metrics, _ -> {}));
         return port;
     }
 

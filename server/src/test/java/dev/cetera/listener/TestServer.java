@@ -88,7 +88,7 @@ public final class TestServer implements AutoCloseable {
                 frontHandlers,
                 timeouts);
         services = new Services(node, limits, metrics, extraServices);
-        port.serve(services, OpsRoutes.client(node, metrics, _ -> {}));
+        port.serve(services, OpsRoutes.forClientPort(node, metrics, _ -> {}));
         channel = NettyChannelBuilder.forAddress(address())
                 .usePlaintext()
                 .intercept(openCalls)

@@ -442,10 +442,10 @@ public final class FakeNode implements Node, AutoCloseable {
 
     @Override
     public void localTimeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
-        callback.onSuccess(timeToLiveHere(request));
+        callback.onSuccess(readTimeToLive(request));
     }
 
-    private synchronized LeaseTimeToLiveResponse timeToLiveHere(LeaseTimeToLiveRequest request) {
+    private synchronized LeaseTimeToLiveResponse readTimeToLive(LeaseTimeToLiveRequest request) {
         return LeaseTimeToLiveResponse.newBuilder()
                 .setID(request.getID())
                 .setTTL(leases.getOrDefault(request.getID(), -1L))

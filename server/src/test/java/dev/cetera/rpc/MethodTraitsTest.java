@@ -42,14 +42,14 @@ class MethodTraitsTest {
             .toList();
 
     @Test
-    void everyMethodHasARowAndEveryRowAMethod() {
+    void traitsTableListsExactlyTheGrpcMethods() {
         assertThat(METHODS)
                 .map(MethodDescriptor::getFullMethodName)
                 .containsExactlyInAnyOrderElementsOf(MethodTraits.TABLE.keySet());
     }
 
     @Test
-    void aMethodWithoutARowIsAnError() {
+    void traitsLookupOfUnknownMethodThrows() {
         var method = KVGrpc.getPutMethod().toBuilder()
                 .setFullMethodName("etcdserverpb.KV/Get")
                 .build();

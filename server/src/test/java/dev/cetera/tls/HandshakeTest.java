@@ -587,7 +587,7 @@ class HandshakeTest {
     }
 
     @Test
-    void anEmptySubjectWithoutACriticalSanIsRefusedWithTheRemedy() throws Exception {
+    void emptySubjectWithoutCriticalSanIsRejectedWithHint() throws Exception {
         var file = directory.resolve("nameless.pem");
         var nameless = new JcaX509v3CertificateBuilder(
                         new X500Name("CN=ca"),

@@ -16,7 +16,7 @@ class SignedDataTest {
     Path dir;
 
     @Test
-    void aListenerAdmitsOnlyASignerThatCouldConnect() throws Exception {
+    void signatureNeedsCertificateThatListenerAccepts() throws Exception {
         var ca = new TestCa(dir, "ca");
         var member = ca.sign("member", CertificateSpec.of("member"));
         var revoked = ca.sign("former", CertificateSpec.of("revoked"));

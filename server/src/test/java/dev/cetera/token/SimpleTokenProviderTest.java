@@ -73,7 +73,7 @@ class SimpleTokenProviderTest {
     }
 
     @Test
-    void aTokenMayEndWithTheIndexBeforeItsEntry() {
+    void tokenWithSuffixOneBelowItsRaftIndexIsAccepted() {
         tokens.onAuthEnabled();
         assertThat(tokens.mayNeedNextEntry("t.9")).isTrue();
         tokens.onTokenIssued("t.10", "alice");

@@ -32,7 +32,7 @@ class LoadWindowTest {
         "key, ''",
         "'', ''"
     })
-    void aKeyIsCutAfterTwoSegments(String key, String prefix) {
+    void prefixIsFirstTwoSegmentsOfKey(String key, String prefix) {
         assertThat(new Prefixes(2).of(copyFromUtf8(key)).toStringUtf8()).isEqualTo(prefix);
     }
 
@@ -65,7 +65,7 @@ class LoadWindowTest {
 
         var prefixes = window.report(2 * SECOND).getPrefixesList();
 
-        assertThat(prefixes).hasSizeLessThanOrEqualTo(Totals.MEASURES * LoadWindow.REPORTED_ENTRIES);
+        assertThat(prefixes).hasSizeLessThanOrEqualTo(Totals.MEASURE_COUNT * LoadWindow.REPORTED_ENTRIES);
         var busiest = prefixes.stream()
                 .max(Comparator.comparingLong(row -> row.getLoad().getRequests()))
                 .orElseThrow();

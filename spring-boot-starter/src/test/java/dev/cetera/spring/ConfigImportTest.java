@@ -59,7 +59,7 @@ class ConfigImportTest {
     }
 
     @Test
-    void theLaterImportWinsWhateverItsKind() throws IOException {
+    void laterImportWinsBetweenFileAndPrefix() throws IOException {
         kv.put("/app/from", "etcd");
         kv.put("/app/only", "etcd");
         var file = "file:" + Files.writeString(directory.resolve("local.properties"), "from=file");
@@ -73,7 +73,7 @@ class ConfigImportTest {
     }
 
     @Test
-    void aPrefixThatIsImportedTwiceHasTheHigherRank() throws IOException {
+    void prefixImportedTwiceTakesTheHigherPrecedence() throws IOException {
         kv.put("/app/from", "etcd");
         var file = Files.writeString(
                 directory.resolve("local.properties"), "from=file\nspring.config.import=cetera:/app/");

@@ -86,11 +86,11 @@ final class AuthApplier {
     boolean dependsOnRelease(InternalRaftRequest request, @Nullable Version versionAtEntry) {
         if (request.hasAuthRoleGrantPermission()) {
             return AuthStore.coversNoKeys(request.getAuthRoleGrantPermission().getPerm())
-                    && !Releases.agreeOn(Feature.CHECKS_PERMISSION_RANGE, versionAtEntry);
+                    && !Releases.allAgreeOn(Feature.CHECKS_PERMISSION_RANGE, versionAtEntry);
         }
         return (Bcrypt.isTooLong(request.getAuthUserAdd().getPassword())
                         || Bcrypt.isTooLong(request.getAuthUserChangePassword().getPassword()))
-                && !Releases.agreeOn(Feature.PASSWORD_LENGTH_LIMIT, versionAtEntry);
+                && !Releases.allAgreeOn(Feature.PASSWORD_LENGTH_LIMIT, versionAtEntry);
     }
 
     private @Nullable Outcome<? extends Message> applyUserRequest(InternalRaftRequest request) {

@@ -50,7 +50,7 @@ final class ClusterRowWriter {
         if (version == null) {
             return;
         }
-        var versionRow = MemberRows.version(version);
+        var versionRow = MemberRows.putVersion(version);
         writeIfDifferent(bucket(versionRow), versionRow.key(), versionRow.value());
         if (Feature.MEMBER_BUCKET_REPAIR.in(version)) {
             repairMembers(membership);
@@ -61,7 +61,7 @@ final class ClusterRowWriter {
     }
 
     private void repairMembers(Membership membership) throws IOException {
-        var rows = MemberRows.all(membership);
+        var rows = MemberRows.putAll(membership);
         for (var bucket : List.of(Bucket.MEMBERS, Bucket.MEMBERS_REMOVED)) {
             backend.forEach(bucket, (key, _) -> {
                 if (rows.stream().noneMatch(row -> bucket(row) == bucket && Arrays.equals(row.key(), key))) {

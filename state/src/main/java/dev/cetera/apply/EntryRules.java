@@ -32,7 +32,7 @@ final class EntryRules implements ApplyRules {
     /// The release for the current entry; null until a feature check needs it.
     private @Nullable Version release;
 
-    private boolean deviated;
+    private boolean hasDeviated;
 
     /// @param clusterVersion the cluster version at the entry being applied
     EntryRules(Supplier<@Nullable Version> clusterVersion) {
@@ -42,7 +42,7 @@ final class EntryRules implements ApplyRules {
     void beginEntry(ReleaseSource entrySource) {
         source = entrySource;
         release = null;
-        deviated = false;
+        hasDeviated = false;
     }
 
     void setRequestId(long id) {
@@ -52,7 +52,7 @@ final class EntryRules implements ApplyRules {
     @Override
     public boolean has(Feature feature) {
         var fallback = Releases.appliedAt(clusterVersion.get());
-        if (Releases.agreeOn(feature, clusterVersion.get())) {
+        if (Releases.allAgreeOn(feature, clusterVersion.get())) {
             return feature.in(fallback);
         }
         if (release == null) {
@@ -61,12 +61,12 @@ final class EntryRules implements ApplyRules {
         if (release == null) {
             throw new UnknownReleaseException(feature);
         }
-        deviated |= feature.in(release) != feature.in(fallback);
+        hasDeviated |= feature.in(release) != feature.in(fallback);
         return feature.in(release);
     }
 
     /// Returns whether the current entry would have had a different effect under the cluster version alone.
-    boolean deviated() {
-        return deviated;
+    boolean hasDeviated() {
+        return hasDeviated;
     }
 }

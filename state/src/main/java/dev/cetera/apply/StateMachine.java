@@ -284,7 +284,7 @@ public final class StateMachine implements Closeable {
     /// @param revision 0 or less for the current revision
     public Outcome<KvHash> hashKv(long revision, Version version) throws IOException {
         var compactionHash =
-                Feature.COMPACTION_HASHES.in(version) ? store.compactionHashes().at(revision) : null;
+                Feature.COMPACTION_HASHES.in(version) ? store.compactionHashes().atRevision(revision) : null;
         return compactionHash != null
                 ? new Outcome.Success<>(compactionHash)
                 : store.hashKv(revision, Feature.HASH_AT_COMPACTED_REVISION.in(version));
@@ -418,7 +418,7 @@ public final class StateMachine implements Closeable {
             }
             return new ApplyResult.DiskFull(String.valueOf(e.getMessage()));
         }
-        if (rules.deviated()) {
+        if (rules.hasDeviated()) {
             logCompatibility.recordReleaseDependent();
         }
         if (result instanceof ApplyResult.ConfChangeApplied(var change, var _)

@@ -143,19 +143,19 @@ final class TxnApplier {
             case VALUE, LEASE, UNRECOGNIZED -> query;
         };
         var matches = new Object() {
-            boolean any;
-            boolean all = true;
+            boolean hasKeys;
+            boolean allMatch = true;
         };
         var outcome = source.range(range, kv -> {
-            matches.any = true;
-            matches.all = evaluate(compare, kv);
-            return matches.all;
+            matches.hasKeys = true;
+            matches.allMatch = evaluate(compare, kv);
+            return matches.allMatch;
         });
         if (outcome instanceof Outcome.Refused) {
             return false;
         }
-        return matches.any
-                ? matches.all
+        return matches.hasKeys
+                ? matches.allMatch
                 : compare.getTarget() != Compare.CompareTarget.VALUE && evaluate(compare, null);
     }
 

@@ -140,7 +140,7 @@ public final class AuthSnapshot {
 
     /// Returns the end of the user's writable range that contains `key`, or null if it is unbounded. `key` must be
     /// writable.
-    byte @Nullable [] writableUntil(AuthInfo authInfo, byte[] key) {
+    byte @Nullable [] writableRangeEnd(AuthInfo authInfo, byte[] key) {
         var user = users.get(authInfo.user());
         return user == null || isRoot(user)
                 ? null

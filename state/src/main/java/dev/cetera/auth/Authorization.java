@@ -31,7 +31,7 @@ public final class Authorization {
     public interface LeasedKeys {
         /// Returns the first key attached to the lease that is at or after `from`; null if there is none or the
         /// lease does not exist.
-        byte @Nullable [] next(long lease, byte[] from);
+        byte @Nullable [] nextKey(long lease, byte[] from);
     }
 
     private static final byte[] NO_END = {};
@@ -212,7 +212,7 @@ public final class Authorization {
                 case REQUEST_RANGE -> checkRange(op.getRequestRange());
                 case REQUEST_PUT -> checkPutInTxn(op.getRequestPut());
                 case REQUEST_DELETE_RANGE -> checkDelete(op.getRequestDeleteRange());
-                case REQUEST_TXN -> ifChecked(checkTxn(op.getRequestTxn()), Feature.CHECKS_NESTED_TXN);
+                case REQUEST_TXN -> ifEnforced(checkTxn(op.getRequestTxn()), Feature.CHECKS_NESTED_TXN);
                 case REQUEST_NOT_SET -> null;
             };
             if (refusal != null) {
@@ -224,11 +224,11 @@ public final class Authorization {
 
     private @Nullable Refusal checkPutInTxn(PutRequest put) {
         var refusal = checkWrite(put.getKey(), ByteString.EMPTY);
-        return refusal != null ? refusal : ifChecked(checkPutOptions(put), Feature.CHECKS_TXN_PUT_OPTIONS);
+        return refusal != null ? refusal : ifEnforced(checkPutOptions(put), Feature.CHECKS_TXN_PUT_OPTIONS);
     }
 
     /// Discards the error of a check that the applying release does not perform.
-    private @Nullable Refusal ifChecked(@Nullable Refusal refusal, Feature feature) {
+    private @Nullable Refusal ifEnforced(@Nullable Refusal refusal, Feature feature) {
         return refusal == null || isAdmission || rules.has(feature) ? refusal : null;
     }
 
@@ -276,14 +276,14 @@ public final class Authorization {
     }
 
     private @Nullable Refusal checkLeasedKeysWritable(long id) {
-        var key = leases.next(id, FIRST_KEY);
+        var key = leases.nextKey(id, FIRST_KEY);
         while (key != null) {
             var refusal = authSnapshot.checkRange(authInfo, key, NO_END, AccessKind.WRITE, rules);
             if (refusal != null) {
                 return refusal;
             }
-            var end = authSnapshot.writableUntil(authInfo, key);
-            key = end == null ? null : leases.next(id, end);
+            var end = authSnapshot.writableRangeEnd(authInfo, key);
+            key = end == null ? null : leases.nextKey(id, end);
         }
         return null;
     }

@@ -26,33 +26,33 @@ public final class MemberRows {
     private MemberRows() {}
 
     /// Returns the rows of all members, all removed members and the cluster version.
-    public static List<BucketWrite> all(Membership membership) {
+    public static List<BucketWrite> putAll(Membership membership) {
         var rows = new ArrayList<BucketWrite>();
-        membership.members().forEach(member -> rows.add(member(member)));
-        membership.removed().stream().sorted().forEach(id -> rows.add(removed(id)));
+        membership.members().forEach(member -> rows.add(putMember(member)));
+        membership.removed().stream().sorted().forEach(id -> rows.add(markRemoved(id)));
         if (membership.version() != null) {
-            rows.add(version(membership.version()));
+            rows.add(putVersion(membership.version()));
         }
         return rows;
     }
 
-    static BucketWrite member(Member member) {
+    static BucketWrite putMember(Member member) {
         return row(Table.MEMBERS, MemberId.text(member.id()), member.json());
     }
 
-    static BucketWrite deletion(long id) {
+    static BucketWrite deleteMember(long id) {
         return new BucketWrite(Table.MEMBERS, MemberId.text(id).getBytes(UTF_8), null);
     }
 
-    static BucketWrite removed(long id) {
+    static BucketWrite markRemoved(long id) {
         return row(Table.MEMBERS_REMOVED, MemberId.text(id), "removed");
     }
 
-    public static BucketWrite version(Version version) {
+    public static BucketWrite putVersion(Version version) {
         return row(Table.CLUSTER, VERSION_KEY, version.text());
     }
 
-    static BucketWrite downgrade(@Nullable Version target) {
+    static BucketWrite putDowngrade(@Nullable Version target) {
         var json = "{\"target-version\":\"" + (target == null ? "" : target.text()) + "\",\"enabled\":"
                 + (target != null) + "}";
         return row(Table.CLUSTER, DOWNGRADE_KEY, json);

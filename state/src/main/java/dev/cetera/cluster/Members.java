@@ -184,7 +184,7 @@ public final class Members {
                 }
                 tree.updateRaftAttributes(updated);
                 put(updated);
-                yield new MembershipChange.Updated(updated, List.of(MemberRows.member(updated)));
+                yield new MembershipChange.Updated(updated, List.of(MemberRows.putMember(updated)));
             }
         };
     }
@@ -214,14 +214,14 @@ public final class Members {
     private MembershipChange add(Member member) {
         tree.add(member);
         put(member);
-        return new MembershipChange.Added(member, List.of(MemberRows.member(member)));
+        return new MembershipChange.Added(member, List.of(MemberRows.putMember(member)));
     }
 
     private MembershipChange promote(long id) {
         var promoted = requireMember(id).asVoter();
         tree.updateRaftAttributes(promoted);
         put(promoted);
-        return new MembershipChange.Promoted(promoted, List.of(MemberRows.member(promoted)));
+        return new MembershipChange.Promoted(promoted, List.of(MemberRows.putMember(promoted)));
     }
 
     private MembershipChange remove(long id) {
@@ -229,7 +229,7 @@ public final class Members {
         var removed = new HashSet<>(current.removed());
         removed.add(id);
         current = current.withMembers(membersExcept(id), removed);
-        return new MembershipChange.Removed(id, List.of(MemberRows.deletion(id), MemberRows.removed(id)));
+        return new MembershipChange.Removed(id, List.of(MemberRows.deleteMember(id), MemberRows.markRemoved(id)));
     }
 
     private Member requireMember(long id) {
@@ -299,7 +299,7 @@ public final class Members {
         var published = member.withAttributes(attributes);
         tree.setAttributes(published);
         put(published);
-        return new MembershipChange.Published(published, List.of(MemberRows.member(published)));
+        return new MembershipChange.Published(published, List.of(MemberRows.putMember(published)));
     }
 
     private MembershipChange setVersion(String text) throws V2FormatException {
@@ -311,7 +311,7 @@ public final class Members {
             // Members may have rebuilt their v2 stores at different entries, and v2 requests depend on the store index.
             store.recover(toV2Store(current));
         }
-        return new MembershipChange.VersionSet(previousVersion, version, List.of(MemberRows.version(version)));
+        return new MembershipChange.VersionSet(previousVersion, version, List.of(MemberRows.putVersion(version)));
     }
 
     /// Returns whether a v3 request must be passed to [#apply(InternalRaftRequest)].
@@ -339,7 +339,7 @@ public final class Members {
         var downgrade = request.getDowngradeInfoSet();
         var target = downgrade.getEnabled() ? MemberRows.readVersion(downgrade.getVer()) : null;
         current = current.withDowngradeTarget(target);
-        return new MembershipChange.DowngradeSet(List.of(MemberRows.downgrade(target)));
+        return new MembershipChange.DowngradeSet(List.of(MemberRows.putDowngrade(target)));
     }
 
     private boolean isPreconditionMet(VersionPrecondition expected, Version target) {

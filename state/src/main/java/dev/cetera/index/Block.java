@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// Numbers without a width are varints. A branch element's position is above all entries of the previous child, and at
 /// most the first entry of its own.
 ///
-/// A block with long keys is held in memory [abridged][#abridge]: with only the first bytes of each key.
+/// A block with long keys is held in memory [abridged][#truncateKeys]: with only the first bytes of each key.
 final class Block {
     static final int LEAF = 0;
     static final int BRANCH = 1;
@@ -29,19 +29,19 @@ final class Block {
     private final boolean leaf;
     private final int count;
     private final int prefixLength;
-    private final @Nullable Original original;
+    private final @Nullable FullBlock fullBlock;
 
     /// What an abridged block knows of the stored one.
     ///
     /// @param headBytes the length to which the keys are cut
-    private record Original(BlockPointer pointer, int headBytes, int[] keyLengths) {}
+    private record FullBlock(BlockPointer pointer, int headBytes, int[] keyLengths) {}
 
     Block(byte[] bytes) {
         this(bytes, null);
     }
 
-    private Block(byte[] bytes, @Nullable Original original) {
-        this.original = original;
+    private Block(byte[] bytes, @Nullable FullBlock fullBlock) {
+        this.fullBlock = fullBlock;
         var in = new ByteReader(bytes, 0);
         this.bytes = bytes;
         this.leaf = in.fixed32() == LEAF;
@@ -68,7 +68,7 @@ final class Block {
     /// Returns this block with its keys cut to a length, or itself if none is longer.
     ///
     /// @param pointer the location of this block
-    Block abridge(BlockPointer pointer, int headBytes) {
+    Block truncateKeys(BlockPointer pointer, int headBytes) {
         var keyLengths = new int[count];
         Arrays.setAll(keyLengths, this::keyLength);
         if (Arrays.stream(keyLengths).allMatch(length -> length <= headBytes)) {
@@ -90,19 +90,19 @@ final class Block {
                     .bytes(bytes, suffixOffset + length, end - suffixOffset - length);
         }
         out.bytes(elements.array(), 0, elements.size());
-        return new Block(Arrays.copyOf(out.array(), out.size()), new Original(pointer, headBytes, keyLengths));
+        return new Block(Arrays.copyOf(out.array(), out.size()), new FullBlock(pointer, headBytes, keyLengths));
     }
 
     /// Returns null if this block can be searched for a key of this length, and has all keys of at most that length in
     /// full. Otherwise returns the location of the stored block.
     @Nullable
-    BlockPointer originalFor(int keyLength) {
-        return original == null || keyLength < original.headBytes ? null : original.pointer;
+    BlockPointer fullBlockFor(int keyLength) {
+        return fullBlock == null || keyLength < fullBlock.headBytes ? null : fullBlock.pointer;
     }
 
     /// Returns the size of the arrays in memory.
     int heapBytes() {
-        return bytes.length + (original == null ? 0 : count * Integer.BYTES);
+        return bytes.length + (fullBlock == null ? 0 : count * Integer.BYTES);
     }
 
     boolean isLeaf() {
@@ -171,7 +171,7 @@ final class Block {
     }
 
     int keyLength(int i) {
-        return original == null ? prefixLength + (int) element(i).varint() : original.keyLengths[i];
+        return fullBlock == null ? prefixLength + (int) element(i).varint() : fullBlock.keyLengths[i];
     }
 
     /// Returns a key, or its first bytes if this block is abridged.
@@ -186,7 +186,7 @@ final class Block {
 
     /// Returns an element of a leaf.
     KeyVersion version(int i) {
-        var in = afterKey(i);
+        var in = readerAfterKey(i);
         long main = in.varint() - 1;
         int sub = (int) in.varint();
         long flags = in.varint();
@@ -209,27 +209,27 @@ final class Block {
             in.varint();
             long flags = in.varint();
             long delta = ((flags & TOMBSTONE) != 0 ? 0L : 1L) - ((flags & WAS_LIVE) != 0 ? 1 : 0);
-            total.add(delta, delta * (original == null ? prefixLength + length : original.keyLengths[i]));
+            total.add(delta, delta * (fullBlock == null ? prefixLength + length : fullBlock.keyLengths[i]));
         }
     }
 
     /// Returns an element of a branch.
     BlockPointer child(int i) {
-        var in = afterRevision(i);
+        var in = readerAfterRevision(i);
         in.skip((int) in.varint());
         return BlockPointer.decode(in);
     }
 
     /// Returns the encoding of an element after its key.
     ByteWriter body(int i) {
-        int from = afterKey(i).skip(0);
+        int from = readerAfterKey(i).skip(0);
         return new ByteWriter().bytes(bytes, from, (i + 1 < count ? offset(i + 1) : bytes.length) - from);
     }
 
     /// Like [#child], but returns null if the child's filter rules a key out.
     @Nullable
     BlockPointer childIfMayContain(int i, byte[] key) {
-        var in = afterRevision(i);
+        var in = readerAfterRevision(i);
         int length = (int) in.varint();
         boolean mayContain =
                 length == 0 || BloomFilter.mayContain(bytes, in.skip(length), length, BloomFilter.hash(key));
@@ -244,14 +244,14 @@ final class Block {
         return (int) ByteReader.INT.get(bytes, HEADER_BYTES + prefixLength + i * Integer.BYTES);
     }
 
-    private ByteReader afterKey(int i) {
+    private ByteReader readerAfterKey(int i) {
         var in = element(i);
         in.skip((int) in.varint());
         return in;
     }
 
-    private ByteReader afterRevision(int i) {
-        var in = afterKey(i);
+    private ByteReader readerAfterRevision(int i) {
+        var in = readerAfterKey(i);
         in.varint();
         in.varint();
         return in;

@@ -2,7 +2,7 @@ package dev.cetera.index;
 
 /// The location and checksum of a block, and a summary of the entries in or below it. Immutable.
 ///
-/// @param delta the sum of [KeyVersion#delta]
+/// @param delta the sum of [KeyVersion#liveKeyDelta]
 /// @param deltaBytes the same sum, weighted by key length
 record BlockPointer(
         long offset, int length, int checksum, long delta, long deltaBytes, long minRevision, long maxRevision) {

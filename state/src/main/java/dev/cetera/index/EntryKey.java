@@ -56,7 +56,7 @@ final class EntryKey {
     }
 
     int compare(EntryKey other) throws IOException {
-        return headsDecide(other)
+        return canCompareHeads(other)
                 ? Arrays.compareUnsigned(head, other.head)
                 : Arrays.compareUnsigned(bytes(), other.bytes());
     }
@@ -67,20 +67,21 @@ final class EntryKey {
 
     /// Returns the length of the common prefix.
     int commonPrefix(EntryKey other) throws IOException {
-        int mismatch = headsDecide(other) ? Arrays.mismatch(head, other.head) : Arrays.mismatch(bytes(), other.bytes());
+        int mismatch =
+                canCompareHeads(other) ? Arrays.mismatch(head, other.head) : Arrays.mismatch(bytes(), other.bytes());
         return mismatch < 0 ? length : mismatch;
     }
 
     /// Returns whether the heads differ first where the keys do.
-    private boolean headsDecide(EntryKey other) {
+    private boolean canCompareHeads(EntryKey other) {
         if (source == null && other.source == null) {
             return true;
         }
         int mismatch = Arrays.mismatch(head, other.head);
-        return mismatch >= 0 && isKnownAt(mismatch) && other.isKnownAt(mismatch);
+        return mismatch >= 0 && isLoadedAt(mismatch) && other.isLoadedAt(mismatch);
     }
 
-    private boolean isKnownAt(int position) {
+    private boolean isLoadedAt(int position) {
         return source == null || position < head.length;
     }
 }

@@ -20,7 +20,7 @@ public final class IndexMaintenance {
     private static final int OBSOLETE_DIVISOR = 3;
 
     /// The steps for which merges stay smaller after one has filled the disk, about an hour.
-    private static final int LIMITED_STEPS = 36_000;
+    private static final int MERGE_LIMIT_STEPS = 36_000;
 
     /// A merge in progress.
     ///
@@ -40,10 +40,10 @@ public final class IndexMaintenance {
     private volatile long irregularRevision;
     private long obsoleteEntries;
 
-    /// The most entries that a merge may read, for the next `limitedSteps` steps.
+    /// The most entries that a merge may read, for the next `mergeLimitSteps` steps.
     private long mergeLimit = Long.MAX_VALUE;
 
-    private int limitedSteps;
+    private int mergeLimitSteps;
 
     /// Null while the index is being rebuilt.
     private @Nullable Backend backend;
@@ -115,7 +115,7 @@ public final class IndexMaintenance {
     /// @return false if there was nothing to do
     public boolean step() throws IOException {
         directory.requireIntact();
-        if (limitedSteps > 0 && --limitedSteps == 0) {
+        if (mergeLimitSteps > 0 && --mergeLimitSteps == 0) {
             mergeLimit = Long.MAX_VALUE;
         }
         try {
@@ -128,7 +128,7 @@ public final class IndexMaintenance {
             // Unfinished merges may be what fills the disk. Smaller ones keep the number of runs down in the meantime.
             if (!jobs.isEmpty()) {
                 mergeLimit = entries(jobs.getLast().inputs) / 2;
-                limitedSteps = LIMITED_STEPS;
+                mergeLimitSteps = MERGE_LIMIT_STEPS;
             }
             cancelMerges();
             deleteRetired();

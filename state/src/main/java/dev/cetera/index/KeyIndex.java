@@ -20,7 +20,7 @@ public final class KeyIndex {
     private static final int RECORD_BYTES_DIVISOR = 8;
 
     /// A memtable below this fraction of its limit is not worth a file.
-    private static final int SMALL_DIVISOR = 16;
+    private static final int MIN_FLUSH_DIVISOR = 16;
 
     /// Runs are verified completely at startup, newest first, up to this total size.
     static final long VERIFIED_BYTES = 16 << 20;
@@ -187,7 +187,7 @@ public final class KeyIndex {
     /// Writes the memtables whose records are committed, unless they are so small that a start adds them in no time.
     /// The maintenance must have stopped.
     public void flushForClose() throws IOException {
-        if (activeBytes() > limits.memTableBytes() / SMALL_DIVISOR) {
+        if (activeBytes() > limits.memTableBytes() / MIN_FLUSH_DIVISOR) {
             freeze();
         }
         var _ = maintenance.flush();

@@ -31,7 +31,7 @@ public record KeyVersion(
     }
 
     /// Returns the change in the number of live keys: 1, 0 or -1.
-    int delta() {
+    int liveKeyDelta() {
         return (tombstone ? 0 : 1) - (wasLive ? 1 : 0);
     }
 

@@ -16,8 +16,8 @@ interface Layer {
     @Nullable
     KeyVersion floor(byte[] key, long main, int sub) throws IOException;
 
-    /// Adds the [deltas][KeyVersion#delta] of the entries in `[first, end)` up to revision `revision`. A null bound is
-    /// open.
+    /// Adds the [deltas][KeyVersion#liveKeyDelta] of the entries in `[first, end)` up to revision `revision`. A
+    /// null bound is open.
     void count(byte @Nullable [] first, byte @Nullable [] end, long revision, KeyCount total) throws IOException;
 
     /// Returns a cursor, which has no position before its first seek.

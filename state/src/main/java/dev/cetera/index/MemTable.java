@@ -61,7 +61,7 @@ final class MemTable {
 
     private Node add(Node node, byte[] key, KeyVersion version) {
         var writable = node.epoch == epoch ? node : node.copy(epoch);
-        writable.include(version.delta(), (long) version.delta() * key.length, version.main());
+        writable.addToSums(version.liveKeyDelta(), (long) version.liveKeyDelta() * key.length, version.main());
         switch (writable) {
             case Leaf leaf -> addTo(leaf, key, version);
             case Branch branch -> {
@@ -82,15 +82,15 @@ final class MemTable {
             return;
         }
         bytes += HeapSize.ofArray(key.length);
-        leaf.keys = leaf.keys.with(~i, key);
-        leaf.lists = inserted(leaf.lists, ~i, new VersionList(version, null));
+        leaf.keys = leaf.keys.withKey(~i, key);
+        leaf.lists = copyInserting(leaf.lists, ~i, new VersionList(version, null));
         int size = leaf.lists.length;
         if (size > fanout) {
             int half = size / 2;
-            splitRight = new Leaf(epoch, leaf.keys.between(half, size), Arrays.copyOfRange(leaf.lists, half, size))
+            splitRight = new Leaf(epoch, leaf.keys.slice(half, size), Arrays.copyOfRange(leaf.lists, half, size))
                     .computeSums();
             splitSeparator = leaf.keys.get(half);
-            leaf.keys = leaf.keys.between(0, half);
+            leaf.keys = leaf.keys.slice(0, half);
             leaf.lists = Arrays.copyOf(leaf.lists, half);
             leaf.subtract(splitRight);
         }
@@ -98,21 +98,21 @@ final class MemTable {
 
     private void insertChild(Branch branch, int index, Node child) {
         splitRight = null;
-        branch.children = inserted(branch.children, index, child);
-        branch.keys = branch.keys.with(index - 1, splitSeparator);
+        branch.children = copyInserting(branch.children, index, child);
+        branch.keys = branch.keys.withKey(index - 1, splitSeparator);
         int size = branch.children.length;
         if (size > fanout) {
             int half = size / 2;
             var rightChildren = Arrays.copyOfRange(branch.children, half, size);
-            splitRight = new Branch(epoch, branch.keys.between(half, size - 1), rightChildren).computeSums();
+            splitRight = new Branch(epoch, branch.keys.slice(half, size - 1), rightChildren).computeSums();
             splitSeparator = branch.keys.get(half - 1);
-            branch.keys = branch.keys.between(0, half - 1);
+            branch.keys = branch.keys.slice(0, half - 1);
             branch.children = Arrays.copyOf(branch.children, half);
             branch.subtract(splitRight);
         }
     }
 
-    private static <T> T[] inserted(T[] array, int index, T item) {
+    private static <T> T[] copyInserting(T[] array, int index, T item) {
         var grown = Arrays.copyOf(array, array.length + 1);
         System.arraycopy(array, index, grown, index + 1, array.length - index);
         grown[index] = item;
@@ -303,7 +303,7 @@ final class MemTable {
         /// smallest key of child i + 1.
         SortedKeys keys;
 
-        /// The sum of [KeyVersion#delta] over this subtree. The next field weights it by key length.
+        /// The sum of [KeyVersion#liveKeyDelta] over this subtree. The next field weights it by key length.
         int delta;
 
         long deltaBytes;
@@ -316,7 +316,7 @@ final class MemTable {
             this.keys = keys;
         }
 
-        final void include(int addedDelta, long addedDeltaBytes, long revision) {
+        final void addToSums(int addedDelta, long addedDeltaBytes, long revision) {
             delta += addedDelta;
             deltaBytes += addedDeltaBytes;
             maxRevision = Math.max(maxRevision, revision);
@@ -332,7 +332,7 @@ final class MemTable {
                 case Leaf leaf -> new Leaf(newEpoch, keys, leaf.lists.clone());
                 case Branch branch -> new Branch(newEpoch, keys, branch.children.clone());
             };
-            copy.include(delta, deltaBytes, maxRevision);
+            copy.addToSums(delta, deltaBytes, maxRevision);
             return copy;
         }
     }
@@ -348,7 +348,7 @@ final class MemTable {
         /// Computes the sums of a new leaf.
         Leaf computeSums() {
             for (int i = 0; i < lists.length; i++) {
-                include(lists[i].delta, (long) lists[i].delta * keys.get(i).length, lists[i].version.main());
+                addToSums(lists[i].delta, (long) lists[i].delta * keys.get(i).length, lists[i].version.main());
             }
             return this;
         }
@@ -371,7 +371,7 @@ final class MemTable {
         /// Computes the sums of a new branch.
         Branch computeSums() {
             for (var child : children) {
-                include(child.delta, child.deltaBytes, child.maxRevision);
+                addToSums(child.delta, child.deltaBytes, child.maxRevision);
             }
             return this;
         }

@@ -36,7 +36,7 @@ final class Run implements Layer {
         this.number = number;
         this.file = file;
         this.footer = footer;
-        this.root = abridged(root, footer.root());
+        this.root = truncateKeys(root, footer.root());
     }
 
     /// Reads a block, or returns null if it is unreadable or its checksum is wrong.
@@ -106,7 +106,7 @@ final class Run implements Layer {
 
     private boolean isIntact(BlockPointer pointer) throws IOException {
         var block = read(file, pointer);
-        block = block == null ? null : abridged(block, pointer);
+        block = block == null ? null : truncateKeys(block, pointer);
         for (int i = 0; block != null && !block.isLeaf() && i < block.count(); i++) {
             if (!isIntact(block.child(i))) {
                 return false;
@@ -119,7 +119,7 @@ final class Run implements Layer {
     private Block block(BlockPointer pointer, boolean fillCache) throws IOException {
         var block = directory.cache().get(this, pointer.offset());
         if (block == null) {
-            block = abridged(readStored(pointer), pointer);
+            block = truncateKeys(readStored(pointer), pointer);
             if (fillCache) {
                 directory.cache().put(this, pointer, block);
             }
@@ -135,14 +135,14 @@ final class Run implements Layer {
         return block;
     }
 
-    private Block abridged(Block block, BlockPointer pointer) {
+    private Block truncateKeys(Block block, BlockPointer pointer) {
         int blockBytes = directory.limits().blockBytes();
-        return pointer.length() <= blockBytes ? block : block.abridge(pointer, blockBytes / HEAD_DIVISOR);
+        return pointer.length() <= blockBytes ? block : block.truncateKeys(pointer, blockBytes / HEAD_DIVISOR);
     }
 
     /// Returns the form of a block that can be searched for a key. The caller must not retain it.
-    private Block searchable(Block block, byte[] key) throws IOException {
-        var original = block.originalFor(key.length);
+    private Block searchableBlock(Block block, byte[] key) throws IOException {
+        var original = block.fullBlockFor(key.length);
         return original == null ? block : readStored(original);
     }
 
@@ -158,7 +158,7 @@ final class Run implements Layer {
     EntryKey key(Block block, int i) {
         var head = block.key(i);
         int length = block.keyLength(i);
-        var original = length == head.length ? null : block.originalFor(length);
+        var original = length == head.length ? null : block.fullBlockFor(length);
         return original == null
                 ? EntryKey.of(head)
                 : new EntryKey(head, length, () -> readStored(original).key(i));
@@ -166,13 +166,13 @@ final class Run implements Layer {
 
     @Override
     public @Nullable KeyVersion floor(byte[] key, long main, int sub) throws IOException {
-        var block = searchable(root, key);
+        var block = searchableBlock(root, key);
         while (!block.isLeaf()) {
             var child = block.childIfMayContain(block.childFor(key, main, sub), key);
             if (child == null) {
                 return null;
             }
-            block = searchable(block(child, true), key);
+            block = searchableBlock(block(child, true), key);
         }
         int i = block.ceiling(key, main, sub);
         if (i < block.count()) {
@@ -227,7 +227,7 @@ final class Run implements Layer {
 
     /// Returns a leaf's first element at or after a position, or the child of a branch that contains the position.
     private int position(Block block, byte[] key, long main, int sub) throws IOException {
-        var searchBlock = searchable(block, key);
+        var searchBlock = searchableBlock(block, key);
         return block.isLeaf() ? searchBlock.ceiling(key, main, sub) : searchBlock.childFor(key, main, sub);
     }
 

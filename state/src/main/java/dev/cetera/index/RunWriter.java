@@ -113,7 +113,7 @@ final class RunWriter {
             }
             hashes[hashCount++] = BloomFilter.hash(loadedKey.bytes());
         }
-        int delta = version.delta();
+        int delta = version.liveKeyDelta();
         leaf.builder.add(key, body, delta, (long) delta * key.length(), version.main(), version.main());
         lastKey = loadedKey;
         lastVersion = version;

@@ -85,8 +85,8 @@ final class SortedKeys {
     /// Returns a copy with one key inserted.
     ///
     /// @param index the insertion point, from [#search]
-    SortedKeys with(int index, byte[] key) {
-        var newKeys = inserted(keys, index, key);
+    SortedKeys withKey(int index, byte[] key) {
+        var newKeys = copyInserting(keys, index, key);
         var newPrefixLength = index > 0 && index < keys.length ? prefixLength : commonPrefixLength(newKeys);
         if (newPrefixLength != prefixLength) {
             return new SortedKeys(newKeys, newPrefixLength);
@@ -98,11 +98,11 @@ final class SortedKeys {
     }
 
     /// Returns the keys at the positions `[first, end)`.
-    SortedKeys between(int first, int end) {
+    SortedKeys slice(int first, int end) {
         return new SortedKeys(Arrays.copyOfRange(keys, first, end));
     }
 
-    private static byte[][] inserted(byte[][] array, int index, byte[] key) {
+    private static byte[][] copyInserting(byte[][] array, int index, byte[] key) {
         var grown = Arrays.copyOf(array, array.length + 1);
         System.arraycopy(array, index, grown, index + 1, array.length - index);
         grown[index] = key;

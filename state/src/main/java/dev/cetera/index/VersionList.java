@@ -11,7 +11,7 @@ final class VersionList {
     final KeyVersion version;
     final @Nullable VersionList older;
 
-    /// The sum of [KeyVersion#delta] over this list.
+    /// The sum of [KeyVersion#liveKeyDelta] over this list.
     final int delta;
 
     private final @Nullable VersionList jump;
@@ -21,13 +21,13 @@ final class VersionList {
         this.version = version;
         this.older = older;
         if (older == null) {
-            delta = version.delta();
+            delta = version.liveKeyDelta();
             jump = null;
             depth = 0;
         } else {
             var firstJump = older.jump == null ? older : older.jump;
             var secondJump = firstJump.jump == null ? firstJump : firstJump.jump;
-            delta = older.delta + version.delta();
+            delta = older.delta + version.liveKeyDelta();
             jump = older.depth - firstJump.depth == firstJump.depth - secondJump.depth ? secondJump : older;
             depth = older.depth + 1;
         }

@@ -40,7 +40,7 @@ public final class Attachments {
         long bytes = 0;
         while (keys.size() < maxKeys && bytes < MAX_PAGE_BYTES && cursor.next()) {
             if (cursor.version().main() > afterRevision) {
-                keys.add(IndexKeys.strip(cursor.key(), IndexKeys.LEASE_PREFIX_BYTES));
+                keys.add(IndexKeys.stripPrefix(cursor.key(), IndexKeys.LEASE_PREFIX_BYTES));
                 bytes += keys.getLast().length;
             }
         }

@@ -15,12 +15,12 @@ public final class CompactionHashes {
     CompactionHashes() {}
 
     /// Returns the hash of the compaction at a revision, or null.
-    public synchronized @Nullable KvHash at(long revision) {
+    public synchronized @Nullable KvHash atRevision(long revision) {
         return byRevision.get(revision);
     }
 
     /// Returns the hashes of the compactions after a revision, newest first, without the ambiguous ones.
-    public synchronized List<KvHash> after(long revision) {
+    public synchronized List<KvHash> newerThan(long revision) {
         return byRevision.tailMap(revision, false).descendingMap().values().stream()
                 .filter(hash -> !hash.ambiguous())
                 .toList();

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// 'l' | lease ID u64 | key      live while the key is attached to the lease
 /// ```
 final class IndexKeys {
-    private static final byte KEY = 'k';
-    private static final byte LEASE = 'l';
+    private static final byte KEY_TAG = 'k';
+    private static final byte LEASE_TAG = 'l';
 
     static final int KEY_PREFIX_BYTES = 1;
     static final int LEASE_PREFIX_BYTES = 1 + Long.BYTES;
@@ -26,19 +26,19 @@ final class IndexKeys {
 
     static byte[] of(byte[] key) {
         var prefixed = new byte[KEY_PREFIX_BYTES + key.length];
-        prefixed[0] = KEY;
+        prefixed[0] = KEY_TAG;
         System.arraycopy(key, 0, prefixed, KEY_PREFIX_BYTES, key.length);
         return prefixed;
     }
 
     /// Returns the end of a range of keys. A null `end` is unbounded.
-    static byte[] end(byte @Nullable [] end) {
-        return end == null ? new byte[] {KEY + 1} : of(end);
+    static byte[] rangeEnd(byte @Nullable [] end) {
+        return end == null ? new byte[] {KEY_TAG + 1} : of(end);
     }
 
     static byte[] attachment(long lease, byte[] key) {
         return ByteBuffer.allocate(LEASE_PREFIX_BYTES + key.length)
-                .put(LEASE)
+                .put(LEASE_TAG)
                 .putLong(lease)
                 .put(key)
                 .array();
@@ -46,10 +46,10 @@ final class IndexKeys {
 
     /// Returns the end of the range of a lease's attachments.
     static byte[] attachmentsEnd(long lease) {
-        return lease == -1 ? new byte[] {LEASE + 1} : attachment(lease + 1, new byte[0]);
+        return lease == -1 ? new byte[] {LEASE_TAG + 1} : attachment(lease + 1, new byte[0]);
     }
 
-    static byte[] strip(byte[] indexKey, int prefixBytes) {
+    static byte[] stripPrefix(byte[] indexKey, int prefixBytes) {
         return Arrays.copyOfRange(indexKey, prefixBytes, indexKey.length);
     }
 
@@ -106,7 +106,7 @@ final class IndexKeys {
     }
 
     static boolean isAttachment(byte[] indexKey) {
-        return indexKey[0] == LEASE;
+        return indexKey[0] == LEASE_TAG;
     }
 
     /// Returns the version, or null if it is null or a tombstone.

@@ -113,7 +113,7 @@ final class IndexRebuild implements BulkLoad.Resolver {
         var previousLive = IndexKeys.liveOrNull(olderVersion);
         if (version.lease() != 0 || (previousLive != null && previousLive.lease() != 0)) {
             IndexKeys.addAttachments(
-                    IndexKeys.strip(key, IndexKeys.KEY_PREFIX_BYTES), version, previousLive, load::add);
+                    IndexKeys.stripPrefix(key, IndexKeys.KEY_PREFIX_BYTES), version, previousLive, load::add);
         }
         return previousLive == null ? version : version.withWasLive(true);
     }

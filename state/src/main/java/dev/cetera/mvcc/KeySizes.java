@@ -78,7 +78,7 @@ public final class KeySizes {
         }
 
         public byte[] key() throws IOException {
-            return IndexKeys.strip(cursor.key(), IndexKeys.KEY_PREFIX_BYTES);
+            return IndexKeys.stripPrefix(cursor.key(), IndexKeys.KEY_PREFIX_BYTES);
         }
 
         public long size() {

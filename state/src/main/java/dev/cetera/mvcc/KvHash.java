@@ -33,7 +33,7 @@ public record KvHash(int hash, long revision, long compactRevision, boolean ambi
             if (log.isTombstone() && log.main() == view.compactRevision()) {
                 continue; // releases before 3.4.34 remove it from their backends
             }
-            var stored = log.stored();
+            var stored = log.storedKv();
             if (log.main() <= view.compactRevision()) {
                 var newest = view.liveAt(stored.key(), liveAtRevision);
                 if (newest == null || !newest.isAt(log.main(), log.sub())) {

@@ -148,7 +148,7 @@ final class RangeScan {
     /// Starts an iteration in ascending key order, or in descending key order if that is the order of the result.
     private Versions liveVersions() {
         var first = IndexKeys.of(query.key());
-        var end = IndexKeys.end(query.exclusiveEnd());
+        var end = IndexKeys.rangeEnd(query.exclusiveEnd());
         if (spec.order().descending() && !spec.needsSort()) {
             var keys = view.index().liveKeysDescending(first, end, position.revision(), position.lastSub());
             return () -> keys.next() ? keys.version() : null;

@@ -93,7 +93,7 @@ final class RevisionLog implements Closeable {
             current = KeyValue.of(records.value());
             var _ = verifier.verify(view.index(), nextKey, current);
         }
-        var last = previousRevision == null ? beforeStart() : previousRevision;
+        var last = previousRevision == null ? revisionBeforeStart() : previousRevision;
         var expected = last.main() < firstComplete ? new Revision(firstComplete - 1, 0) : last;
         if (revision.main() >= firstComplete && firstComplete <= lastInBackend && !revision.follows(expected)) {
             throw revision.main() == expected.main()
@@ -106,7 +106,7 @@ final class RevisionLog implements Closeable {
     }
 
     /// Returns a revision that the first record may follow.
-    private Revision beforeStart() {
+    private Revision revisionBeforeStart() {
         var start = Revision.of(startKey);
         return start.sub() == 0 ? new Revision(start.main() - 1, 0) : new Revision(start.main(), start.sub() - 1);
     }
@@ -144,7 +144,7 @@ final class RevisionLog implements Closeable {
     }
 
     /// Returns the current change as stored in the backend.
-    KeyValue stored() {
+    KeyValue storedKv() {
         return cursor == null && isTombstone() ? KeyValue.tombstone(current.key()) : current;
     }
 

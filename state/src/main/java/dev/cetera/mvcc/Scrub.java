@@ -43,7 +43,7 @@ public final class Scrub {
                 if (readBytes > 0 && readBytes >= maxBytes) {
                     return new Revision(log.main(), log.sub());
                 }
-                readBytes += RECORD_OVERHEAD_BYTES + log.stored().encoded().length;
+                readBytes += RECORD_OVERHEAD_BYTES + log.storedKv().encoded().length;
             }
             return new Revision(Long.MAX_VALUE, 0);
         }

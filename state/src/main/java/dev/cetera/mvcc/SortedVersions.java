@@ -64,16 +64,16 @@ final class SortedVersions implements Versions {
         this.scanFactory = scanFactory;
         this.order = spec.order();
         this.records = records;
-        this.capacity = Math.clamp(Math.min(usefulItems(spec), memoryBytes / itemBytes(order)), 2, 1 << 29);
+        this.capacity = Math.clamp(Math.min(maxBatchItems(spec), memoryBytes / itemBytes(order)), 2, 1 << 29);
         this.retainedCount = Math.clamp(neededItems(spec), 1, capacity * 3 / 4);
     }
 
     /// Returns the memory with which a range of this many keys takes one scan.
     static long memoryFor(RangeSpec spec, long keys) {
-        return Math.min(keys, usefulItems(spec)) * itemBytes(spec.order());
+        return Math.min(keys, maxBatchItems(spec)) * itemBytes(spec.order());
     }
 
-    private static long usefulItems(RangeSpec spec) {
+    private static long maxBatchItems(RangeSpec spec) {
         return Math.min(spec.order().candidates(), Math.max(MIN_BATCH, 2 * neededItems(spec)));
     }
 

@@ -351,7 +351,7 @@ public final class Store implements Closeable {
     public long countIndexedRevisions() throws IOException {
         return withView(currentView -> {
             long sum = 0;
-            var keys = currentView.index().changedSince(IndexKeys.of(new byte[0]), IndexKeys.end(null), 0);
+            var keys = currentView.index().changedSince(IndexKeys.of(new byte[0]), IndexKeys.rangeEnd(null), 0);
             while (keys.next()) {
                 var version = keys.version();
                 for (; version != null && version.main() > currentView.compactRevision(); sum++) {

@@ -85,7 +85,7 @@ final class StoredRevision implements RevisionChanges {
         if (!view.isOf(snapshot) || !view.isCurrent() || revision < store.view().compactRevision()) {
             return false;
         }
-        searchCursor = view.index().changedSince(IndexKeys.of(first), IndexKeys.end(end), revision);
+        searchCursor = view.index().changedSince(IndexKeys.of(first), IndexKeys.rangeEnd(end), revision);
         searchBudget = COST_PER_RECORD * countRecords();
         return true;
     }

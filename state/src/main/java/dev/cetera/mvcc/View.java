@@ -173,8 +173,8 @@ public final class View {
             return fromRevision;
         }
         long first = revision + 1;
-        var keys =
-                index.changedSince(IndexKeys.of(key), IndexKeys.end(RangeQuery.exclusiveEnd(key, end)), fromRevision);
+        var keys = index.changedSince(
+                IndexKeys.of(key), IndexKeys.rangeEnd(RangeQuery.exclusiveEnd(key, end)), fromRevision);
         for (int visited = 1; first > fromRevision && keys.next(); visited++) {
             if (visited > maxKeys) {
                 return fromRevision;
@@ -228,13 +228,13 @@ public final class View {
 
     /// Returns a cursor over the keys of a range that are live at a revision. A null `end` is unbounded.
     KeyCursor liveKeys(byte[] first, byte @Nullable [] end, long readRevision) {
-        return index.liveKeys(IndexKeys.of(first), IndexKeys.end(end), readRevision);
+        return index.liveKeys(IndexKeys.of(first), IndexKeys.rangeEnd(end), readRevision);
     }
 
     /// Counts the keys of a range that are live at a revision.
     RangeSize count(byte[] first, byte @Nullable [] end, long readRevision) throws IOException {
         return RangeSize.of(
-                index.count(IndexKeys.of(first), IndexKeys.end(end), readRevision), IndexKeys.KEY_PREFIX_BYTES);
+                index.count(IndexKeys.of(first), IndexKeys.rangeEnd(end), readRevision), IndexKeys.KEY_PREFIX_BYTES);
     }
 
     /// Returns the error for a read at a revision, or null if it is readable.

@@ -124,7 +124,7 @@ public final class WriteTxn implements AutoCloseable {
             batch.add(new LiveKey(cursor.key(), cursor.version()));
             size += CHANGE_BYTES + cursor.keyLength();
         }
-        var nextKey = hasNext ? IndexKeys.strip(cursor.key(), IndexKeys.KEY_PREFIX_BYTES) : null;
+        var nextKey = hasNext ? IndexKeys.stripPrefix(cursor.key(), IndexKeys.KEY_PREFIX_BYTES) : null;
         for (var liveKey : batch) {
             delete(liveKey.indexKey, liveKey.version);
         }
@@ -132,7 +132,7 @@ public final class WriteTxn implements AutoCloseable {
     }
 
     private void delete(byte[] indexKey, KeyVersion liveVersion) throws IOException {
-        var key = IndexKeys.strip(indexKey, IndexKeys.KEY_PREFIX_BYTES);
+        var key = IndexKeys.stripPrefix(indexKey, IndexKeys.KEY_PREFIX_BYTES);
         var event = new Event(Event.Type.DELETE, KeyValue.deleteEvent(key, startRevision + 1));
         add(indexKey, liveVersion, KeyValue.tombstone(key), event);
     }

@@ -97,7 +97,7 @@ public final class Backend implements Closeable {
     /// Opens the file, creating it and any missing buckets.
     public static Backend open(Disk disk, Path path, ShrinkPolicy shrinkPolicy) throws IOException {
         var options = BoltOptions.DEFAULTS.withShrinkPolicy(shrinkPolicy);
-        var bolt = Bolt.openCount(disk, path, options);
+        var bolt = Bolt.open(disk, path, options);
         try {
             createBuckets(bolt);
             return new Backend(disk, path, options, bolt);

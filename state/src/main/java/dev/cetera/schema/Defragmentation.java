@@ -74,7 +74,7 @@ final class Defragmentation implements Closeable {
         deleteTempFiles(disk, path);
         try {
             var temporary = path.resolveSibling(path.getFileName() + TEMP_MARKER + ".0");
-            return new Defragmentation(disk, path, Bolt.openCount(disk, temporary, options));
+            return new Defragmentation(disk, path, Bolt.open(disk, temporary, options));
         } catch (IOException | RuntimeException e) {
             deleteTempFiles(disk, path);
             throw e;

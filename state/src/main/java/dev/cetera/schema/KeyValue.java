@@ -11,14 +11,14 @@ import java.util.Arrays;
 /// ```
 /// Zero and empty fields are omitted. A tombstone record has only a key; a delete event has a key and a mod_revision.
 public final class KeyValue {
-    private static final int KEY = 1;
-    private static final int CREATE_REVISION = 2;
-    private static final int MOD_REVISION = 3;
-    private static final int VERSION = 4;
-    private static final int VALUE = 5;
-    private static final int LEASE = 6;
-    private static final int VARINT = 0;
-    private static final int BYTES = 2;
+    private static final int KEY_FIELD = 1;
+    private static final int CREATE_REVISION_FIELD = 2;
+    private static final int MOD_REVISION_FIELD = 3;
+    private static final int VERSION_FIELD = 4;
+    private static final int VALUE_FIELD = 5;
+    private static final int LEASE_FIELD = 6;
+    private static final int WIRE_VARINT = 0;
+    private static final int WIRE_BYTES = 2;
     private static final int MAX_VARINT = 10;
     private static final byte[] EMPTY = {};
 
@@ -42,12 +42,12 @@ public final class KeyValue {
                 + bytesSize(value)
                 + varintFieldSize(lease);
         var out = new byte[size];
-        var offset = writeBytes(out, 0, KEY, key);
-        offset = writeVarint(out, offset, CREATE_REVISION, createRevision);
-        offset = writeVarint(out, offset, MOD_REVISION, modRevision);
-        offset = writeVarint(out, offset, VERSION, version);
-        offset = writeBytes(out, offset, VALUE, value);
-        writeVarint(out, offset, LEASE, lease);
+        var offset = writeBytes(out, 0, KEY_FIELD, key);
+        offset = writeVarint(out, offset, CREATE_REVISION_FIELD, createRevision);
+        offset = writeVarint(out, offset, MOD_REVISION_FIELD, modRevision);
+        offset = writeVarint(out, offset, VERSION_FIELD, version);
+        offset = writeBytes(out, offset, VALUE_FIELD, value);
+        writeVarint(out, offset, LEASE_FIELD, lease);
         return new KeyValue(out);
     }
 
@@ -78,17 +78,17 @@ public final class KeyValue {
 
     /// Returns a copy of the key.
     public byte[] key() {
-        return bytesOf(KEY);
+        return bytesOf(KEY_FIELD);
     }
 
     /// Returns a copy of the value.
     public byte[] value() {
-        return bytesOf(VALUE);
+        return bytesOf(VALUE_FIELD);
     }
 
     /// Compares the values as unsigned bytes.
     public int compareValue(KeyValue other) {
-        return compare(other, VALUE);
+        return compare(other, VALUE_FIELD);
     }
 
     private int compare(KeyValue other, int field) {
@@ -100,7 +100,7 @@ public final class KeyValue {
 
     /// Returns the combined length of the key and the value.
     public long contentBytes() {
-        return (long) lengthOf(KEY) + lengthOf(VALUE);
+        return (long) lengthOf(KEY_FIELD) + lengthOf(VALUE_FIELD);
     }
 
     /// Returns [#contentBytes] of a record from its encoded size and its other fields, without reading it.
@@ -120,20 +120,20 @@ public final class KeyValue {
     }
 
     public long createRevision() {
-        return varintOf(CREATE_REVISION);
+        return varintOf(CREATE_REVISION_FIELD);
     }
 
     public long modRevision() {
-        return varintOf(MOD_REVISION);
+        return varintOf(MOD_REVISION_FIELD);
     }
 
     public long version() {
-        return varintOf(VERSION);
+        return varintOf(VERSION_FIELD);
     }
 
     /// Returns the ID of the key's lease, or 0 if it has none.
     public long lease() {
-        return varintOf(LEASE);
+        return varintOf(LEASE_FIELD);
     }
 
     /// Returns a copy without the value, for `keys_only`.
@@ -146,7 +146,7 @@ public final class KeyValue {
     /// empty key, which no request can reach.
     public boolean isWellFormed() {
         try {
-            return encoded.length == 0 || (find(KEY) >= 0 && find(Integer.MAX_VALUE) < 0);
+            return encoded.length == 0 || (find(KEY_FIELD) >= 0 && find(Integer.MAX_VALUE) < 0);
         } catch (IllegalStateException _) {
             return false;
         }
@@ -202,12 +202,13 @@ public final class KeyValue {
             if (tag >>> 3 == 0 || tag >>> 32 != 0) {
                 throw malformed();
             }
-            if (tag >>> 3 == field && (tag & 7) == (field == KEY || field == VALUE ? BYTES : VARINT)) {
+            if (tag >>> 3 == field
+                    && (tag & 7) == (field == KEY_FIELD || field == VALUE_FIELD ? WIRE_BYTES : WIRE_VARINT)) {
                 return offset;
             }
             offset = switch ((int) (tag & 7)) {
-                case VARINT -> skipVarint(offset);
-                case BYTES -> skipBytes(offset);
+                case WIRE_VARINT -> skipVarint(offset);
+                case WIRE_BYTES -> skipBytes(offset);
                 default -> throw malformed();
             };
         }
@@ -263,7 +264,7 @@ public final class KeyValue {
         if (bytes.length == 0) {
             return from;
         }
-        out[from] = (byte) (field << 3 | BYTES);
+        out[from] = (byte) (field << 3 | WIRE_BYTES);
         var offset = writeRaw(out, from + 1, bytes.length);
         System.arraycopy(bytes, 0, out, offset, bytes.length);
         return offset + bytes.length;
@@ -273,7 +274,7 @@ public final class KeyValue {
         if (value == 0) {
             return from;
         }
-        out[from] = (byte) (field << 3 | VARINT);
+        out[from] = (byte) (field << 3 | WIRE_VARINT);
         return writeRaw(out, from + 1, value);
     }
 

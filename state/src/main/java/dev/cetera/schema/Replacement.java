@@ -28,7 +28,7 @@ public final class Replacement implements Closeable {
     ///
     /// @param shrinkPolicy the policy of the backend that it will replace
     public static Replacement open(Disk disk, Path path, ShrinkPolicy shrinkPolicy) throws IOException {
-        var bolt = Bolt.openCount(disk, path, BoltOptions.DEFAULTS.withShrinkPolicy(shrinkPolicy));
+        var bolt = Bolt.open(disk, path, BoltOptions.DEFAULTS.withShrinkPolicy(shrinkPolicy));
         try {
             Backend.createBuckets(bolt);
             return new Replacement(path, bolt, BackendPosition.of(bolt));
@@ -42,7 +42,7 @@ public final class Replacement implements Closeable {
     ///
     /// @param annotation null to remove it, so that the key index is rebuilt
     public static void annotate(Disk disk, Path path, @Nullable Annotation annotation) throws IOException {
-        try (var bolt = Bolt.openCount(disk, path, BoltOptions.DEFAULTS);
+        try (var bolt = Bolt.open(disk, path, BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             if (annotation != null) {
                 tx.annotate(annotation.encode());

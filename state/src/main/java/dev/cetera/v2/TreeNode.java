@@ -19,7 +19,7 @@ final class TreeNode {
 
     /// A path or value exists three times: on the heap, in the JSON of a snapshot, and in the file image of that
     /// snapshot.
-    private static final long COPIES = 3;
+    private static final long HEAP_COPIES = 3;
 
     final String path;
     final long createdIndex;
@@ -68,7 +68,7 @@ final class TreeNode {
     }
 
     static long bytes(long jsonLength) {
-        return NODE_BYTES + COPIES * jsonLength;
+        return NODE_BYTES + HEAP_COPIES * jsonLength;
     }
 
     boolean isDirectory() {

@@ -172,7 +172,7 @@ final class CatchUpScheduler {
             finishTransfer(transfer);
         } else if (transfer.isTooLarge()) {
             watcher.stream.sink.onRevisionTooLarge(revision);
-            registry.cancelWithResponse(watcher, Response.skipped(watcher.id, revision, REVISION_TOO_LARGE));
+            registry.cancelWithResponse(watcher, Response.canceledAtRevision(watcher.id, revision, REVISION_TOO_LARGE));
             finishTransfer(transfer);
         } else {
             sendPart(transfer);

@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
 /// 5a len [08 01 if a deletion] 12 len <key-value> [1a len <previous>]
 /// ```
 final class EncodedEvent {
-    private static final byte RESPONSE_EVENTS = 11 << 3 | 2;
-    private static final byte TYPE = 1 << 3;
-    private static final byte KV = 2 << 3 | 2;
-    private static final byte PREV_KV = 3 << 3 | 2;
+    private static final byte EVENTS_TAG = 11 << 3 | 2;
+    private static final byte TYPE_TAG = 1 << 3;
+    private static final byte KV_TAG = 2 << 3 | 2;
+    private static final byte PREV_KV_TAG = 3 << 3 | 2;
     private static final byte[] EMPTY = {};
 
     private final byte[] header;
@@ -36,7 +36,7 @@ final class EncodedEvent {
         var prevKvBytes = previous == null ? EMPTY : previous.encoded();
         var prevKvHeader = previous == null ? EMPTY : new byte[1 + varintSize(prevKvBytes.length)];
         if (prevKvHeader.length > 0) {
-            prevKvHeader[0] = PREV_KV;
+            prevKvHeader[0] = PREV_KV_TAG;
             putVarint(prevKvHeader, 1, prevKvBytes.length);
         }
         int typeSize = type == Event.Type.DELETE ? 2 : 0;
@@ -44,13 +44,13 @@ final class EncodedEvent {
                 (long) typeSize + 1 + varintSize(kv.length) + kv.length + prevKvHeader.length + prevKvBytes.length);
 
         var header = new byte[1 + varintSize(bodySize) + typeSize + 1 + varintSize(kv.length)];
-        header[0] = RESPONSE_EVENTS;
+        header[0] = EVENTS_TAG;
         int offset = putVarint(header, 1, bodySize);
         if (typeSize > 0) {
-            header[offset++] = TYPE;
+            header[offset++] = TYPE_TAG;
             header[offset++] = 1;
         }
-        header[offset++] = KV;
+        header[offset++] = KV_TAG;
         putVarint(header, offset, kv.length);
         return new EncodedEvent(header, kv, prevKvHeader, prevKvBytes);
     }

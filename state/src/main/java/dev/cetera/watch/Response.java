@@ -29,7 +29,7 @@ public record Response(
         return new Response(revision, watchId, false, true, 0, "", false, Events.NONE);
     }
 
-    static Response revoked(long watchId, long revision, String reason) {
+    static Response permissionRevoked(long watchId, long revision, String reason) {
         return new Response(revision, watchId, false, true, 0, reason, false, Events.NONE);
     }
 
@@ -39,7 +39,7 @@ public record Response(
 
     /// Ends a watch at a revision that cannot be sent. Go's client reports a canceled watch as an error only if it
     /// has a compact revision. That is the first one from which a new watch can succeed.
-    static Response skipped(long watchId, long revision, String reason) {
+    static Response canceledAtRevision(long watchId, long revision, String reason) {
         return new Response(0, watchId, false, true, revision + 1, reason, false, Events.NONE);
     }
 

@@ -108,7 +108,8 @@ public final class WatchHub {
         }
         for (var watcher : List.copyOf(stream.watchers.values())) {
             if (!isPermitted.test(watcher.watcherGroup.range())) {
-                registry.cancelWithResponse(watcher, Response.revoked(watcher.id, ring.newestRevision(), reason));
+                registry.cancelWithResponse(
+                        watcher, Response.permissionRevoked(watcher.id, ring.newestRevision(), reason));
             }
         }
         stream.flush();

@@ -26,12 +26,12 @@ class SortedKeysTest {
                 var index = Collections.binarySearch(reference, key, Arrays::compareUnsigned);
                 assertThat(keys.search(key)).as("seed %s", seed).isEqualTo(index);
                 if (index < 0) {
-                    keys = keys.with(~index, key);
+                    keys = keys.withKey(~index, key);
                     reference.add(~index, key);
                 }
                 if (random.nextInt(10) == 0) {
                     var middle = random.nextInt(reference.size() + 1);
-                    keys = keys.between(middle, keys.size());
+                    keys = keys.slice(middle, keys.size());
                     reference.subList(0, middle).clear();
                 }
                 assertThat(toList(keys)).as("seed %s", seed).isEqualTo(reference);

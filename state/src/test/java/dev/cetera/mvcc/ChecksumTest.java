@@ -76,7 +76,7 @@ class ChecksumTest {
     }
 
     @Test
-    void aDamagedSeparatorDoesNotHideTheChangeAtTheCompactRevision() throws IOException {
+    void corruptKeySeparatorDoesNotHideChangeAtCompactRevision() throws IOException {
         fixture.compact();
         flipBit(fixture.put(300, 303).disk, Revision.putKey(301, 0), 8);
         assertThatThrownBy(() -> fixture.store.history(301, new History.Limits(1000, Long.MAX_VALUE, Long.MAX_VALUE)))

@@ -33,7 +33,7 @@ final class CompactionHasherTest {
         crc.update(RECORD);
         crc.update(Revision.tombstoneKey(5, 0));
         crc.update(RECORD);
-        assertThat(hashes.at(5)).isEqualTo(new KvHash((int) crc.getValue(), 5, 3, true));
-        assertThat(hashes.after(0)).isEmpty();
+        assertThat(hashes.atRevision(5)).isEqualTo(new KvHash((int) crc.getValue(), 5, 3, true));
+        assertThat(hashes.newerThan(0)).isEmpty();
     }
 }

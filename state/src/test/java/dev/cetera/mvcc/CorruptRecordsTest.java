@@ -27,7 +27,7 @@ class CorruptRecordsTest {
     private static FakeDisk diskWithRow(Bucket bucket, byte[] key, byte[] value) throws IOException {
         var disk = new FakeDisk(1);
         disk.createDirectories(Path.of("/data"));
-        try (var bolt = Bolt.openCount(disk, DB, BoltOptions.DEFAULTS);
+        try (var bolt = Bolt.open(disk, DB, BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             tx.createBucket(bucket.bytes()).put(key, value);
             tx.commit();

@@ -87,7 +87,7 @@ class IndexFilesTest {
     @Test
     void anotherProgramsCommitCausesARebuild() throws IOException {
         var disk = fixture.disk.kill();
-        try (var bolt = Bolt.openCount(disk, DB, BoltOptions.DEFAULTS);
+        try (var bolt = Bolt.open(disk, DB, BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             tx.createBucket(Bucket.KEY.bytes()).delete(Revision.putKey(2, 0));
             tx.commit();
@@ -110,7 +110,7 @@ class IndexFilesTest {
     void compactionRemovesObsoleteRecordsLeftByAnotherProgram() throws IOException {
         var disk = new FakeDisk(1);
         disk.createDirectories(DB.resolveSibling(""));
-        try (var bolt = Bolt.openCount(disk, DB, BoltOptions.DEFAULTS);
+        try (var bolt = Bolt.open(disk, DB, BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             // The tombstone between the two puts is gone, and the first put should be.
             var records = tx.createBucket(Bucket.KEY.bytes());

@@ -68,7 +68,7 @@ class IndexRebuildTest {
     }
 
     private static void commitAsAnotherProgram(FakeDisk disk, byte[]... deletedKeys) throws IOException {
-        try (var bolt = Bolt.openCount(disk, DB, BoltOptions.DEFAULTS);
+        try (var bolt = Bolt.open(disk, DB, BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             for (var key : deletedKeys) {
                 tx.createBucket(Bucket.KEY.bytes()).delete(key);

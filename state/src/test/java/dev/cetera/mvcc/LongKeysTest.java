@@ -102,7 +102,8 @@ final class LongKeysTest {
         var view = fixture.store.view();
         var ascending = view.liveKeys(new byte[0], null, view.revision());
         var descending = view.index()
-                .liveKeysDescending(IndexKeys.of(new byte[0]), IndexKeys.end(null), view.revision(), Integer.MAX_VALUE);
+                .liveKeysDescending(
+                        IndexKeys.of(new byte[0]), IndexKeys.rangeEnd(null), view.revision(), Integer.MAX_VALUE);
         for (int i = 0; i < 45; i++) {
             assertThat(ascending.next() && descending.next()).isTrue();
             assertThat(ascending.key()).hasSizeGreaterThan(2 * length);

@@ -29,7 +29,7 @@ public final class Bolt implements Closeable {
     private final PageWriter pageWriter;
     private final Semaphore writeLock = new Semaphore(1);
 
-    private volatile CommitVersion newest;
+    private volatile CommitVersion newestVersion;
     private volatile boolean closed;
     private volatile long freeBytes;
     private volatile CommitPhases lastCommit = new CommitPhases(0, 0, 0);
@@ -57,7 +57,7 @@ public final class Bolt implements Closeable {
         this.fileLength = new FileLength(file.file(), options.shrinkPolicy());
         this.pageRelocator = new PageRelocator(options.shrinkPolicy());
         this.pageWriter = new PageWriter(file.file());
-        this.newest = newest;
+        this.newestVersion = newest;
         this.pageMap = pageMap;
         this.freelist = new Freelist(findFreePages(newest.pages(), newest.meta(), pageMap));
         updateFreeBytes();
@@ -67,7 +67,7 @@ public final class Bolt implements Closeable {
     ///
     /// @throws LockedException if another process or [Bolt] has it open
     /// @throws CorruptionException if it is not a valid bolt file
-    public static Bolt openCount(Disk disk, Path path, BoltOptions options) throws IOException {
+    public static Bolt open(Disk disk, Path path, BoltOptions options) throws IOException {
         var openFile = new OpenFile(disk.open(path, OpenMode.CREATE));
         Mapping mapping = null;
         boolean succeeded = false;
@@ -116,7 +116,7 @@ public final class Bolt implements Closeable {
         var free = ReachablePages.findUnreachable(pages, meta.root());
         if (meta.freelist() != Meta.NO_FREELIST) {
             // The freelist's own pages are in use until the next commit frees them.
-            int freelistStart = (int) FreelistPage.require(pages, meta.freelist());
+            int freelistStart = (int) FreelistPage.requireFreelist(pages, meta.freelist());
             int end = freelistStart + Math.toIntExact(pages.sizeWithOverflow(freelistStart) / pages.pageSize());
             int firstUsedPage = free.nextClearBit(freelistStart);
             if (firstUsedPage < end) {
@@ -155,20 +155,20 @@ public final class Bolt implements Closeable {
     public ReadTx read() {
         while (true) {
             checkOpen();
-            var version = newest;
+            var version = newestVersion;
             if (version.retain()) {
                 return new ReadTx(version);
             }
         }
     }
 
-    /// Stores a page map if a large file lacks one, so that the next [#openCount] need not walk the file. The commit
+    /// Stores a page map if a large file lacks one, so that the next [#open] need not walk the file. The commit
     /// changes
     /// no bucket and no annotation.
     public void storePageMap() throws IOException {
         try (var tx = write()) {
-            if (!pageMap.exists() && newest.meta().bytes() >= pageMapFromBytes) {
-                tx.annotate(newest.meta().annotation().duplicate());
+            if (!pageMap.exists() && newestVersion.meta().bytes() >= pageMapFromBytes) {
+                tx.annotate(newestVersion.meta().annotation().duplicate());
                 tx.commit();
             }
         }
@@ -176,7 +176,7 @@ public final class Bolt implements Closeable {
 
     /// The number of open read transactions; approximate while a commit is in progress.
     public int openReadTransactions() {
-        int references = newest.refCount();
+        int references = newestVersion.refCount();
         for (var version : olderVersions) {
             references += version.refCount();
         }
@@ -202,10 +202,10 @@ public final class Bolt implements Closeable {
                 throw new IOException("an earlier commit failed: " + path, failure);
             }
             releasePendingPages();
-            newest.retain();
+            newestVersion.retain();
             started = true;
-            var meta = newest.meta();
-            return new WriteTx(this, newest, new Spill(freelist, meta.pageSize(), meta.highWater()));
+            var meta = newestVersion.meta();
+            return new WriteTx(this, newestVersion, new Spill(freelist, meta.pageSize(), meta.highWater()));
         } finally {
             if (!started) {
                 writeLock.release();
@@ -229,7 +229,7 @@ public final class Bolt implements Closeable {
 
     /// Returns whether an empty commit would make progress on shrinking the file.
     private boolean canShrink() throws IOException {
-        var meta = newest.meta();
+        var meta = newestVersion.meta();
         long highWater = meta.highWater();
         return pageRelocator.mayTruncate()
                 && (highWater - freelist.freeTailStart(highWater) >= pageRelocator.minTruncatedPages(meta.pageSize())
@@ -240,7 +240,7 @@ public final class Bolt implements Closeable {
     /// Returns the highest high-water mark of all live versions, in bytes. Free pages count too, because a snapshot
     /// copy reads them.
     private long visibleBytes() {
-        long visible = newest.meta().bytes();
+        long visible = newestVersion.meta().bytes();
         for (var version : olderVersions) {
             if (version.isAlive()) {
                 visible = Math.max(visible, version.meta().bytes());
@@ -254,13 +254,13 @@ public final class Bolt implements Closeable {
         olderVersions.removeIf(version -> !version.isAlive());
         freelist.release(
                 olderVersions.isEmpty()
-                        ? newest.meta().txid()
+                        ? newestVersion.meta().txid()
                         : olderVersions.getFirst().meta().txid());
         updateFreeBytes();
     }
 
     private void updateFreeBytes() {
-        freeBytes = freelist.freePages() * newest.meta().pageSize();
+        freeBytes = freelist.freePages() * newestVersion.meta().pageSize();
     }
 
     private void checkOpen() {
@@ -271,7 +271,7 @@ public final class Bolt implements Closeable {
 
     /// Returns the free and pending pages and those of the page map, all of which bbolt considers free. Requires the
     /// write lock.
-    long[] listedPages() {
+    long[] freelistPageIds() {
         var listed = freelist.freeAndPending(List.of());
         listed.or(pageMap.ownPages());
         return listed.stream().mapToLong(page -> page).toArray();
@@ -393,7 +393,7 @@ public final class Bolt implements Closeable {
 
     private boolean storesPageMap(Spill spill) {
         return freelistForm == FreelistForm.NOT_STORED
-                && (pageMap.exists() || spill.highWater() * newest.meta().pageSize() >= pageMapFromBytes);
+                && (pageMap.exists() || spill.highWater() * newestVersion.meta().pageSize() >= pageMapFromBytes);
     }
 
     private Meta finishLayout(WriteTx tx, Spill spill, long root, PageMap map) {
@@ -432,8 +432,8 @@ public final class Bolt implements Closeable {
     }
 
     private void publish(CommitVersion version) {
-        var replaced = newest;
-        newest = version;
+        var replaced = newestVersion;
+        newestVersion = version;
         olderVersions.addLast(replaced);
         replaced.release();
         updateFreeBytes();
@@ -451,12 +451,12 @@ public final class Bolt implements Closeable {
 
     /// Returns the size up to the high-water mark of the last commit, in bytes.
     public long size() {
-        return newest.meta().bytes();
+        return newestVersion.meta().bytes();
     }
 
     /// Returns the number of open transactions. The result is approximate while transactions begin or end.
     public int transactions() {
-        int openCount = newest.refCount() - 1; // the newest version holds a reference to itself
+        int openCount = newestVersion.refCount() - 1; // the newest version holds a reference to itself
         for (var version : olderVersions) {
             openCount += version.refCount();
         }
@@ -476,7 +476,7 @@ public final class Bolt implements Closeable {
         try {
             if (!closed) {
                 closed = true;
-                newest.release();
+                newestVersion.release();
                 file.release();
             }
         } finally {

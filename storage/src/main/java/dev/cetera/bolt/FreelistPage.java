@@ -11,12 +11,12 @@ import java.util.BitSet;
 /// page header 16, count 0xffff | count u64 | page IDs u64 ...      more pages
 /// ```
 final class FreelistPage {
-    private static final int OVERFLOW = 0xffff;
+    private static final int COUNT_OVERFLOW = 0xffff;
 
     private FreelistPage() {}
 
     /// Checks that the page is a freelist page, and returns its ID.
-    static long require(Pages pages, long pageId) throws CorruptionException {
+    static long requireFreelist(Pages pages, long pageId) throws CorruptionException {
         long offset = pages.offset(pageId);
         int flags = pages.map().get(Page.SHORT, offset + 8) & 0xffff;
         if (flags != Page.FREELIST) {
@@ -28,11 +28,11 @@ final class FreelistPage {
 
     /// Returns the page IDs in the freelist at the given page, in stored order.
     static long[] read(Pages pages, long pageId) throws CorruptionException {
-        long offset = pages.offset(require(pages, pageId));
+        long offset = pages.offset(requireFreelist(pages, pageId));
         long bytes = pages.sizeWithOverflow(pageId);
         long count = pages.map().get(Page.SHORT, offset + 10) & 0xffff;
         long position = offset + Page.HEADER_BYTES;
-        if (count == OVERFLOW) {
+        if (count == COUNT_OVERFLOW) {
             count = pages.map().get(Page.LONG, position);
             position += Long.BYTES;
         }
@@ -48,7 +48,7 @@ final class FreelistPage {
 
     /// Returns the number of pages needed to store a freelist of `count` IDs.
     static int pagesFor(long count, int pageSize) {
-        long slots = count < OVERFLOW ? count : count + 1;
+        long slots = count < COUNT_OVERFLOW ? count : count + 1;
         return Math.toIntExact((Page.HEADER_BYTES + slots * Long.BYTES) / pageSize + 1);
     }
 
@@ -57,9 +57,9 @@ final class FreelistPage {
         int count = pageIds.cardinality();
         buffer.putLong(pageId)
                 .putShort(Page.FREELIST)
-                .putShort((short) Math.min(count, OVERFLOW))
+                .putShort((short) Math.min(count, COUNT_OVERFLOW))
                 .putInt(pageCount - 1);
-        if (count >= OVERFLOW) {
+        if (count >= COUNT_OVERFLOW) {
             buffer.putLong(count);
         }
         for (int page = pageIds.nextSetBit(0); page >= 0; page = pageIds.nextSetBit(page + 1)) {

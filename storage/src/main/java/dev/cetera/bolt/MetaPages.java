@@ -25,7 +25,7 @@ final class MetaPages {
         return switch (readAt(file, 0)) {
             case Meta.Decoded.Valid(var first) -> newer(first, readAt(file, first.pageSize()));
             case Meta.Decoded.Invalid(var reason) -> {
-                var second = findSecond(file);
+                var second = findSecondMeta(file);
                 if (second == null) {
                     throw new CorruptionException(file.path(), 0, reason);
                 }
@@ -38,7 +38,7 @@ final class MetaPages {
         return other instanceof Meta.Decoded.Valid(var second) && second.txid() > first.txid() ? second : first;
     }
 
-    private static @Nullable Meta findSecond(DiskFile file) throws IOException {
+    private static @Nullable Meta findSecondMeta(DiskFile file) throws IOException {
         for (int i = 0; i < PAGE_SIZES; i++) {
             int pageSize = MIN_PAGE_SIZE << i;
             if (readAt(file, pageSize) instanceof Meta.Decoded.Valid(var meta) && meta.pageSize() == pageSize) {

@@ -12,7 +12,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
-/// A stored bitmap of the pages that one commit's trees use, which saves [Bolt#openCount] the walk of the whole file.
+/// A stored bitmap of the pages that one commit's trees use, which saves [Bolt#open] the walk of the whole file.
 /// Immutable.
 ///
 /// ```
@@ -32,7 +32,7 @@ final class PageMap {
     static final PageMap NONE = new PageMap(List.of(), List.of());
 
     /// The page type, which bbolt does not use. Another format needs another type.
-    private static final short TYPE = 0x100;
+    private static final short PAGE_TYPE = 0x100;
 
     private static final int LINK_BYTES = 2 * Integer.BYTES;
 
@@ -138,7 +138,7 @@ final class PageMap {
         long offset = pages.offset(link.page);
         var bytes = pages.map().asSlice(offset, pages.pageSize()).toArray(ValueLayout.JAVA_BYTE);
         var page = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
-        if (crc(page) != link.crc || page.getShort(8) != TYPE || visited.get(link.page)) {
+        if (crc(page) != link.crc || page.getShort(8) != PAGE_TYPE || visited.get(link.page)) {
             throw pages.corrupt(offset, "page " + link.page + " is not part of the page map");
         }
         visited.set(link.page);
@@ -255,7 +255,7 @@ final class PageMap {
     private static ByteBuffer newPage(Pages base, int count) {
         return ByteBuffer.allocate(base.pageSize())
                 .order(ByteOrder.LITTLE_ENDIAN)
-                .putShort(8, TYPE)
+                .putShort(8, PAGE_TYPE)
                 .putShort(10, (short) count)
                 .position(Page.HEADER_BYTES);
     }

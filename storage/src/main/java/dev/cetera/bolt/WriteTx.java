@@ -120,7 +120,7 @@ public final class WriteTx implements Tx, AutoCloseable {
     @Override
     public List<String> check() throws CorruptionException {
         checkOpen();
-        return Checker.check(base.pages(), base.meta(), bolt.listedPages());
+        return Checker.check(base.pages(), base.meta(), bolt.freelistPageIds());
     }
 
     /// Returns the tree of the root bucket, which holds the top-level buckets.

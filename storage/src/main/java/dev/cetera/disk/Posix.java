@@ -79,14 +79,14 @@ final class Posix {
         private static final Linker.Option ERRNO_OFFSET = Linker.Option.captureCallState("errno");
 
         /// Declared as variadic for open(2) and fcntl(2), which makes no difference to the others.
-        private static final MethodHandle INTEGERS = Linker.nativeLinker()
+        private static final MethodHandle INTEGER_CALL = Linker.nativeLinker()
                 .downcallHandle(
                         FunctionDescriptor.of(LONG, LONG, LONG, LONG, LONG, LONG, LONG),
                         Linker.Option.firstVariadicArg(2),
                         ERRNO_OFFSET);
 
         /// The signature of pread(2) and pwrite(2). The buffer is a segment, so that it cannot be freed during a call.
-        static final MethodHandle BUFFER = Linker.nativeLinker()
+        static final MethodHandle BUFFER_CALL = Linker.nativeLinker()
                 .downcallHandle(FunctionDescriptor.of(LONG, LONG, ValueLayout.ADDRESS, LONG, LONG), ERRNO_OFFSET);
 
         static final MemorySegment OPEN = find("open");
@@ -115,7 +115,7 @@ final class Posix {
         static Invocation returningLong(MemorySegment function, long... arguments) {
             long[] all = Arrays.copyOf(arguments, 6);
             return state ->
-                    (long) INTEGERS.invokeExact(function, state, all[0], all[1], all[2], all[3], all[4], all[5]);
+                    (long) INTEGER_CALL.invokeExact(function, state, all[0], all[1], all[2], all[3], all[4], all[5]);
         }
 
         /// As [#returningLong], for a function that returns an `int`.
@@ -146,7 +146,7 @@ final class Posix {
             var name = arena.allocateFrom(path.toString());
             var result =
                     call(Handles.returningInt(Handles.OPEN, name.address(), flags | O_CLOEXEC, PosixFile.OWNER_ONLY));
-            return (int) checked(result, path);
+            return (int) valueOrThrow(result, path);
         }
     }
 
@@ -162,8 +162,8 @@ final class Posix {
     ///
     /// @return the number of bytes read, or 0 at the end of the file
     static int read(int fd, MemorySegment destination, long position, Path path) throws IOException {
-        return (int) checked(
-                call(state -> (long) Handles.BUFFER.invokeExact(
+        return (int) valueOrThrow(
+                call(state -> (long) Handles.BUFFER_CALL.invokeExact(
                         Handles.PREAD, state, (long) fd, destination, destination.byteSize(), position)),
                 path);
     }
@@ -172,19 +172,19 @@ final class Posix {
         for (long written = 0; written < source.byteSize(); ) {
             var remaining = source.asSlice(written);
             long offset = position + written;
-            written += checked(
-                    call(state -> (long) Handles.BUFFER.invokeExact(
+            written += valueOrThrow(
+                    call(state -> (long) Handles.BUFFER_CALL.invokeExact(
                             Handles.PWRITE, state, (long) fd, remaining, remaining.byteSize(), offset)),
                     path);
         }
     }
 
     static long size(int fd, Path path) throws IOException {
-        return checked(call(Handles.returningLong(Handles.LSEEK, fd, 0L, SEEK_END)), path);
+        return valueOrThrow(call(Handles.returningLong(Handles.LSEEK, fd, 0L, SEEK_END)), path);
     }
 
     static void truncate(int fd, long size, Path path) throws IOException {
-        checked(call(Handles.returningInt(Handles.FTRUNCATE, fd, size)), path);
+        valueOrThrow(call(Handles.returningInt(Handles.FTRUNCATE, fd, size)), path);
     }
 
     /// Preallocates blocks.
@@ -202,7 +202,7 @@ final class Posix {
                 return false;
             }
             if (result.errno != EINTR) {
-                checked(result, path);
+                valueOrThrow(result, path);
                 return true;
             }
         }
@@ -210,13 +210,13 @@ final class Posix {
     }
 
     static void syncData(int fd, Path path) throws IOException {
-        checked(call(Handles.returningInt(Handles.FDATASYNC, fd)), path);
+        valueOrThrow(call(Handles.returningInt(Handles.FDATASYNC, fd)), path);
     }
 
     static void syncDirectory(Path directory) throws IOException {
         int fd = open(directory, O_RDONLY);
         try {
-            checked(call(Handles.returningInt(Handles.FSYNC, fd)), directory);
+            valueOrThrow(call(Handles.returningInt(Handles.FSYNC, fd)), directory);
         } finally {
             close(fd, directory);
         }
@@ -236,7 +236,7 @@ final class Posix {
             if (result.failed() && (result.errno == EAGAIN || result.errno == EACCES)) {
                 return false;
             }
-            checked(result, path);
+            valueOrThrow(result, path);
             return true;
         }
     }
@@ -267,7 +267,7 @@ final class Posix {
 
     /// Faults in a mapping's pages and locks them in memory until it is unmapped.
     static void lockInMemory(MemorySegment mapping, Path path) throws IOException {
-        checked(call(Handles.returningInt(Handles.MLOCK, mapping.address(), mapping.byteSize())), path);
+        valueOrThrow(call(Handles.returningInt(Handles.MLOCK, mapping.address(), mapping.byteSize())), path);
     }
 
     /// Turns readahead off for a mapping. A failure only leaves it on.
@@ -277,8 +277,8 @@ final class Posix {
 
     /// Creates a shared read-only mapping from the start of the file. Closing the arena passes it to [Unmapper].
     static MemorySegment map(int fd, long length, Arena arena, Path path) throws IOException {
-        long address =
-                checked(call(Handles.returningLong(Handles.MMAP, 0L, length, PROT_READ, MAP_SHARED, fd, 0L)), path);
+        long address = valueOrThrow(
+                call(Handles.returningLong(Handles.MMAP, 0L, length, PROT_READ, MAP_SHARED, fd, 0L)), path);
         return MemorySegment.ofAddress(address)
                 .reinterpret(length, arena, _ -> Unmapper.unmap(address, length))
                 .asReadOnly();
@@ -313,7 +313,7 @@ final class Posix {
         }
     }
 
-    private static long checked(Result result, Path path) throws IOException {
+    private static long valueOrThrow(Result result, Path path) throws IOException {
         if (result.failed()) {
             throw failure(path, result.errno);
         }

@@ -38,12 +38,12 @@ public final class EntryReader {
         this.positions = positions;
     }
 
-    void share(Segment segment) {
+    void addLockedFile(Segment segment) {
         lockedFiles.put(segment.name().sequence(), segment.file());
     }
 
     /// Must be called before the writer closes a segment.
-    void unshare(Segment segment) {
+    void removeLockedFile(Segment segment) {
         lockedFiles.remove(segment.name().sequence());
     }
 

@@ -119,7 +119,7 @@ public final class Wal implements Closeable {
         this.spare = new SpareSegment(disk, dir, options.segmentBytes());
         this.positions = positions;
         this.reader = new EntryReader(disk, dir, options, positions);
-        lockedSegments.forEach(reader::share);
+        lockedSegments.forEach(reader::addLockedFile);
     }
 
     /// Returns whether the directory is readable and holds any file, as etcd 3.3 decides it. `lost+found` and the
@@ -350,7 +350,7 @@ public final class Wal implements Closeable {
         }
         // Keep the last segment that starts before the index, because it covers the index. The tail is always kept.
         for (int i = 0; i < olderSegments - 1; i++) {
-            reader.unshare(lockedSegments.getFirst());
+            reader.removeLockedFile(lockedSegments.getFirst());
             lockedSegments.removeFirst().file().close();
         }
         firstLockedSequence = lockedSegments.getFirst().name().sequence();
@@ -444,7 +444,7 @@ public final class Wal implements Closeable {
         var next = spare.take();
         var name = new SegmentName(oldTail.name().sequence() + 1, lastIndex + 1);
         lockedSegments.addLast(new Segment(name, next.file()));
-        reader.share(lockedSegments.getLast());
+        reader.addLockedFile(lockedSegments.getLast());
         position = 0;
         zeroer = new TailZeroer(options.segmentBytes(), 0);
         frames.addSegmentHeader(metadata, hardState);

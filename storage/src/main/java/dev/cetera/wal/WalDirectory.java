@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class WalDirectory {
     private static final int REWRITE_BYTES = 1 << 20;
 
-    private static final RepairLogger QUIET = (_, _) -> {};
+    private static final RepairLogger NO_REPAIR_LOG = (_, _) -> {};
 
     /// The temporary name of the first segment while it is created in an existing directory.
     private static final String FIRST_SEGMENT_TEMP_NAME = "first.tmp";
@@ -122,7 +122,7 @@ final class WalDirectory {
                 throw tornError.toCorruption("WAL error (%s) cannot be repaired");
             }
             log.log(Level.INFO, "repaired WAL error (" + RecordReader.TORN_TEXT + ")");
-            opened = openOnce(disk, dir, start, QUIET, options, loadPolicy);
+            opened = openOnce(disk, dir, start, NO_REPAIR_LOG, options, loadPolicy);
             if (opened == null) {
                 // The torn record is not in the last segment.
                 throw tornError.toCorruption("read wal error (%s) and cannot be repaired");
@@ -134,7 +134,7 @@ final class WalDirectory {
     static Wal.Replay read(
             Disk disk, Path dir, Wal.SnapshotMark start, UnaryOperator<Entry> entryMapper, Wal.LoadPolicy loadPolicy)
             throws IOException {
-        var names = SegmentName.neededFrom(start.index(), SegmentName.list(disk, dir, QUIET));
+        var names = SegmentName.neededFrom(start.index(), SegmentName.list(disk, dir, NO_REPAIR_LOG));
         var files = new ArrayList<DiskFile>();
         try {
             openForReading(disk, dir, names, files);
@@ -152,7 +152,7 @@ final class WalDirectory {
     }
 
     static boolean isValidSnapshot(Disk disk, Path dir, Wal.SnapshotMark mark) throws IOException {
-        var segments = SegmentName.list(disk, dir, QUIET);
+        var segments = SegmentName.list(disk, dir, NO_REPAIR_LOG);
         int first = segments.size() - 1;
         while (first > 0 && Long.compareUnsigned(segments.get(first).index(), mark.index()) > 0) {
             first--;
@@ -163,7 +163,7 @@ final class WalDirectory {
     }
 
     static List<Wal.SnapshotMark> validSnapshots(Disk disk, Path dir) throws IOException {
-        return validSnapshots(disk, dir, SegmentName.list(disk, dir, QUIET));
+        return validSnapshots(disk, dir, SegmentName.list(disk, dir, NO_REPAIR_LOG));
     }
 
     private static List<Wal.SnapshotMark> validSnapshots(Disk disk, Path dir, List<SegmentName> segments)

@@ -46,7 +46,7 @@ public class BoltBench {
     @Setup
     public void open() throws IOException {
         disk = new NoSyncDisk();
-        bolt = Bolt.openCount(disk, disk.directory().resolve("db"), BoltOptions.DEFAULTS);
+        bolt = Bolt.open(disk, disk.directory().resolve("db"), BoltOptions.DEFAULTS);
         random.nextBytes(value);
         try (var tx = bolt.write()) {
             tx.createBucket(BUCKET);

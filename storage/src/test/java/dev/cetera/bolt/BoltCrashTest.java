@@ -37,7 +37,7 @@ class BoltCrashTest {
 
         /// Opens the file and performs the commits before the last one.
         Bolt prepare() throws IOException {
-            var bolt = Bolt.openCount(disk, FILE, options);
+            var bolt = Bolt.open(disk, FILE, options);
             for (int commits = random.nextInt(6); commits > 0; commits--) {
                 commit(bolt);
             }
@@ -65,18 +65,18 @@ class BoltCrashTest {
             disk.put(FILE.resolveSibling("other"), new byte[0]);
             disk.failAt(disk.operations() + operation, Fault.CRASH);
             killed = false;
-            try (var created = Bolt.openCount(disk, FILE, BoltOptions.DEFAULTS)) {
+            try (var created = Bolt.open(disk, FILE, BoltOptions.DEFAULTS)) {
                 assertThat(created.path()).isEqualTo(FILE);
             } catch (SimulatedCrash _) {
                 killed = true;
             }
             disk = disk.kill();
-            try (var bolt = Bolt.openCount(disk, FILE, BoltOptions.DEFAULTS);
+            try (var bolt = Bolt.open(disk, FILE, BoltOptions.DEFAULTS);
                     var tx = bolt.write()) {
                 tx.createBucket(bucket);
                 tx.commit();
             }
-            try (var bolt = Bolt.openCount(disk.crash(), FILE, BoltOptions.DEFAULTS);
+            try (var bolt = Bolt.open(disk.crash(), FILE, BoltOptions.DEFAULTS);
                     var tx = bolt.read()) {
                 assertThat(tx.bucket(bucket))
                         .as("killed at operation %s", operation)
@@ -92,7 +92,7 @@ class BoltCrashTest {
         if (!recoveredDisk.exists(FILE)) {
             return "no file";
         }
-        try (var bolt = Bolt.openCount(recoveredDisk, FILE, workload.options);
+        try (var bolt = Bolt.open(recoveredDisk, FILE, workload.options);
                 var tx = bolt.read()) {
             var findings = tx.check();
             if (!findings.isEmpty()) {
@@ -145,7 +145,7 @@ class BoltCrashTest {
             // The process has ended, but the page cache survives.
         }
         workload.disk = workload.disk.kill();
-        try (var reopened = Bolt.openCount(workload.disk, FILE, workload.options)) {
+        try (var reopened = Bolt.open(workload.disk, FILE, workload.options)) {
             try (var tx = reopened.read()) {
                 workload.after = workload.after.matches(tx) ? workload.after : workload.before;
             }
@@ -178,9 +178,9 @@ class BoltCrashTest {
             var disk = new FakeDisk(seed);
             disk.put(FILE.resolveSibling("other"), new byte[0]);
             disk.failAt(1 + seed % 4, Fault.CRASH);
-            assertThatThrownBy(() -> Bolt.openCount(disk, FILE, BoltOptions.DEFAULTS))
+            assertThatThrownBy(() -> Bolt.open(disk, FILE, BoltOptions.DEFAULTS))
                     .isInstanceOf(SimulatedCrash.class);
-            try (var bolt = Bolt.openCount(disk.crash(), FILE, BoltOptions.DEFAULTS);
+            try (var bolt = Bolt.open(disk.crash(), FILE, BoltOptions.DEFAULTS);
                     var tx = bolt.read()) {
                 assertThat(tx.check()).as("seed " + seed).isEmpty();
                 assertThat(tx.buckets()).isEmpty();
@@ -195,10 +195,10 @@ class BoltCrashTest {
             var disk = new FakeDisk(operation);
             disk.put(FILE.resolveSibling("other"), new byte[0]);
             disk.failNextSync(FILE::equals);
-            assertThatThrownBy(() -> Bolt.openCount(disk, FILE, BoltOptions.DEFAULTS))
+            assertThatThrownBy(() -> Bolt.open(disk, FILE, BoltOptions.DEFAULTS))
                     .hasMessageContaining("Input/output error");
             var restartedDisk = disk.kill();
-            try (var bolt = Bolt.openCount(restartedDisk, FILE, BoltOptions.DEFAULTS);
+            try (var bolt = Bolt.open(restartedDisk, FILE, BoltOptions.DEFAULTS);
                     var tx = bolt.write()) {
                 tx.createBucket(BoltModel.name("b")).put(new byte[] {1}, new byte[] {2});
                 restartedDisk.failAt(restartedDisk.operations() + operation, Fault.CRASH);
@@ -207,7 +207,7 @@ class BoltCrashTest {
                 // The power loss follows.
             }
             for (int i = 0; i < CRASH_OUTCOMES; i++) {
-                try (var bolt = Bolt.openCount(restartedDisk.crash(), FILE, BoltOptions.DEFAULTS);
+                try (var bolt = Bolt.open(restartedDisk.crash(), FILE, BoltOptions.DEFAULTS);
                         var tx = bolt.read()) {
                     assertThat(tx.check())
                             .as("operation %d outcome %d", operation, i)
@@ -297,7 +297,7 @@ class BoltCrashTest {
     void failedFsyncRejectsAllLaterWrites() throws IOException {
         var disk = new FakeDisk(1);
         disk.put(FILE.resolveSibling("other"), new byte[0]);
-        try (var bolt = Bolt.openCount(disk, FILE, BoltOptions.DEFAULTS)) {
+        try (var bolt = Bolt.open(disk, FILE, BoltOptions.DEFAULTS)) {
             var tx = bolt.write();
             tx.createBucket(BoltModel.name("b")).put(new byte[] {1}, new byte[] {2});
             // truncate, write, sync

@@ -32,7 +32,7 @@ class BoltModelTest {
         var disk = new FakeDisk(seed);
         disk.put(Path.of("/d/other"), new byte[0]);
         var options = BoltModel.randomOptions(random);
-        var bolt = Bolt.openCount(disk, FILE, options);
+        var bolt = Bolt.open(disk, FILE, options);
         var model = new BoltModel();
         List<Reader> readers = new ArrayList<>();
         for (int commit = 0; commit < COMMITS; commit++) {
@@ -71,7 +71,7 @@ class BoltModelTest {
                 }
                 readers.clear();
                 bolt.close();
-                bolt = Bolt.openCount(disk, FILE, options.withFreelist(BoltModel.randomFreelistForm(random)));
+                bolt = Bolt.open(disk, FILE, options.withFreelist(BoltModel.randomFreelistForm(random)));
             }
         }
         bolt.close();

@@ -33,7 +33,7 @@ class BoltTest {
 
     private Bolt open() throws IOException {
         disk.put(FILE.resolveSibling("other"), new byte[0]);
-        return Bolt.openCount(disk, FILE, BoltOptions.DEFAULTS);
+        return Bolt.open(disk, FILE, BoltOptions.DEFAULTS);
     }
 
     private static byte[] key(long number) {
@@ -224,7 +224,7 @@ class BoltTest {
     void concurrentReadersSeeConsistentSnapshots() throws Exception {
         var options = BoltOptions.DEFAULTS;
         var stopped = new AtomicBoolean();
-        try (var bolt = Bolt.openCount(Disk.real(), temp.resolve("db"), options);
+        try (var bolt = Bolt.open(Disk.real(), temp.resolve("db"), options);
                 var threads = Executors.newFixedThreadPool(3)) {
             fill(bolt, 0);
             var reads = new AtomicLong();
@@ -280,7 +280,7 @@ class BoltTest {
 
     @Test
     void commitSucceedsOnInterruptedThread() throws IOException {
-        try (var bolt = Bolt.openCount(Disk.real(), temp.resolve("db"), BoltOptions.DEFAULTS)) {
+        try (var bolt = Bolt.open(Disk.real(), temp.resolve("db"), BoltOptions.DEFAULTS)) {
             Thread.currentThread().interrupt();
             putMany(bolt, 0, 1000, 100);
             assertThat(Thread.interrupted()).isTrue();

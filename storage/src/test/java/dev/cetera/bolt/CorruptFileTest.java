@@ -25,7 +25,7 @@ final class CorruptFileTest {
         var disk = new FakeDisk(1);
         disk.createDirectories(Path.of("/d"));
         var options = BoltOptions.DEFAULTS.withPageSize(PAGE_SIZE).withFreelist(FreelistForm.STORED);
-        try (var bolt = Bolt.openCount(disk, FILE, options)) {
+        try (var bolt = Bolt.open(disk, FILE, options)) {
             try (var tx = bolt.write()) {
                 var bucket = tx.createBucket(new byte[] {'b'});
                 for (int i = 0; i < 100; i++) {
@@ -53,7 +53,7 @@ final class CorruptFileTest {
     private static Bolt open(byte[] file) throws IOException {
         var disk = new FakeDisk(1);
         disk.put(FILE, file);
-        return Bolt.openCount(disk, FILE, BoltOptions.DEFAULTS);
+        return Bolt.open(disk, FILE, BoltOptions.DEFAULTS);
     }
 
     private static List<String> findings(byte[] file) throws IOException {
@@ -119,7 +119,7 @@ final class CorruptFileTest {
     }
 
     @Test
-    void aValueInThePlaceOfABucketIsRefused() throws IOException {
+    void rootEntryThatIsNotABucketIsRejected() throws IOException {
         byte[] file = validFile();
         // The one leaf of a single element is the root: its flag says that there is a bucket.
         for (int offset = 2 * PAGE_SIZE; offset < file.length; offset += PAGE_SIZE) {
@@ -140,7 +140,7 @@ final class CorruptFileTest {
     void outOfOrderBucketNamesAreRejected() throws IOException {
         var disk = new FakeDisk(1);
         disk.createDirectories(Path.of("/d"));
-        try (var bolt = Bolt.openCount(disk, FILE, BoltOptions.DEFAULTS.withPageSize(PAGE_SIZE));
+        try (var bolt = Bolt.open(disk, FILE, BoltOptions.DEFAULTS.withPageSize(PAGE_SIZE));
                 var tx = bolt.write()) {
             tx.createBucket("auth".getBytes(US_ASCII)).put(new byte[] {1}, new byte[30]);
             tx.createBucket("lease".getBytes(US_ASCII)).put(new byte[] {1}, new byte[30]);
@@ -163,7 +163,7 @@ final class CorruptFileTest {
     void listedBucketThatLookupMissesIsReportedAsCorruption() throws IOException {
         var disk = new FakeDisk(1);
         disk.createDirectories(Path.of("/d"));
-        try (var bolt = Bolt.openCount(disk, FILE, BoltOptions.DEFAULTS.withPageSize(PAGE_SIZE));
+        try (var bolt = Bolt.open(disk, FILE, BoltOptions.DEFAULTS.withPageSize(PAGE_SIZE));
                 var tx = bolt.write()) {
             for (int i = 0; i < 50; i++) {
                 tx.createBucket(("bucket" + (char) ('A' + i)).getBytes(US_ASCII))

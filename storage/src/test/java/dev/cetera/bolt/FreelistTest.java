@@ -126,7 +126,7 @@ class FreelistTest {
         disk.put(Path.of("/d/other"), new byte[0]);
         var options = BoltOptions.DEFAULTS.withPageSize(1024).withFreelist(FreelistForm.STORED);
         var file = Path.of("/d/db");
-        try (var bolt = Bolt.openCount(disk, file, options)) {
+        try (var bolt = Bolt.open(disk, file, options)) {
             for (int round = 0; round < 2; round++) {
                 try (var tx = bolt.write()) {
                     var bucket = tx.createBucket(BoltModel.name("key"));
@@ -142,7 +142,7 @@ class FreelistTest {
                 }
             }
         }
-        try (var bolt = Bolt.openCount(disk, file, options)) {
+        try (var bolt = Bolt.open(disk, file, options)) {
             assertThat(bolt.size() - bolt.sizeInUse()).isGreaterThan(0xffff * 1024L);
             for (int i = 0; i < 2; i++) {
                 try (var tx = bolt.write()) {

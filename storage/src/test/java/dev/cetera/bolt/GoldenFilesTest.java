@@ -101,7 +101,7 @@ class GoldenFilesTest {
             var disk = new FakeDisk(1);
             disk.put(FILE, resource(name));
             var options = BoltOptions.DEFAULTS.withFreelist(form);
-            try (var bolt = Bolt.openCount(disk, FILE, options)) {
+            try (var bolt = Bolt.open(disk, FILE, options)) {
                 try (var tx = bolt.read()) {
                     assertThat(dump(tx)).isEqualTo(expectedDump(name));
                     assertThat(tx.check()).isEmpty();
@@ -124,7 +124,7 @@ class GoldenFilesTest {
                     }
                 }
             }
-            try (var bolt = Bolt.openCount(disk, FILE, options);
+            try (var bolt = Bolt.open(disk, FILE, options);
                     var tx = bolt.read()) {
                 assertThat(tx.check()).isEmpty();
                 if (!name.endsWith("init.db")) {
@@ -141,7 +141,7 @@ class GoldenFilesTest {
         }
         var disk = new FakeDisk(2);
         disk.put(FILE, copy);
-        try (var bolt = Bolt.openCount(disk, FILE, BoltOptions.DEFAULTS);
+        try (var bolt = Bolt.open(disk, FILE, BoltOptions.DEFAULTS);
                 var copyTx = bolt.read()) {
             assertThat(dump(copyTx)).isEqualTo(expectedDump(name));
             assertThat(copyTx.txid()).isEqualTo(tx.txid());

@@ -51,7 +51,7 @@ class PageMapTest {
 
     private static byte[] file(BoltOptions options, int rows) throws IOException {
         var disk = diskWith(new byte[0]);
-        try (var bolt = Bolt.openCount(disk, FILE, options)) {
+        try (var bolt = Bolt.open(disk, FILE, options)) {
             put(bolt, 0, rows);
             put(bolt, 0, 10);
         }
@@ -91,8 +91,8 @@ class PageMapTest {
             }
         }
         assertThat(meta(file).freelist()).isEqualTo(Meta.NO_FREELIST);
-        try (var bolt = Bolt.openCount(diskWith(file), FILE, OPTIONS)) {
-            assertThat(bolt.listedPages())
+        try (var bolt = Bolt.open(diskWith(file), FILE, OPTIONS)) {
+            assertThat(bolt.freelistPageIds())
                     .isEqualTo(unreachable.stream().asLongStream().toArray());
         }
     }
@@ -111,7 +111,7 @@ class PageMapTest {
         assertThat(unchangedPages.cardinality())
                 .as("three leaves and the directory")
                 .isEqualTo(4);
-        try (var bolt = Bolt.openCount(disk, FILE, OPTIONS)) {
+        try (var bolt = Bolt.open(disk, FILE, OPTIONS)) {
             put(bolt, 0, 1);
             assertConsistent(bolt);
         }
@@ -153,7 +153,7 @@ class PageMapTest {
             file[offset] ^= 4;
             assertThat(map(file).exists()).as("offset %d", offset).isFalse();
             var disk = diskWith(file);
-            try (var bolt = Bolt.openCount(disk, FILE, OPTIONS)) {
+            try (var bolt = Bolt.open(disk, FILE, OPTIONS)) {
                 assertConsistent(bolt);
                 put(bolt, 40, 60);
                 assertConsistent(bolt);
@@ -193,7 +193,7 @@ class PageMapTest {
         ByteBuffer.wrap(file)
                 .order(ByteOrder.LITTLE_ENDIAN)
                 .putLong((int) root.pageId() * PAGE_SIZE + Page.HEADER_BYTES + 8, 4);
-        try (var bolt = Bolt.openCount(diskWith(file), FILE, OPTIONS)) {
+        try (var bolt = Bolt.open(diskWith(file), FILE, OPTIONS)) {
             try (var tx = bolt.read()) {
                 assertThat(tx.check()).contains("page 4: reachable freed");
             }
@@ -209,7 +209,7 @@ class PageMapTest {
         int remaining = PAGES_PER_LEAF + 500;
         var disk = diskWith(new byte[0]);
         var options = OPTIONS.withShrinkPolicy(new ShrinkPolicy(16 * PAGE_SIZE, 0.1, 64 * PAGE_SIZE, 1 << 20));
-        try (var bolt = Bolt.openCount(disk, FILE, options)) {
+        try (var bolt = Bolt.open(disk, FILE, options)) {
             put(bolt, 0, 2 * MANY_ROWS);
             long before = bolt.size();
             try (var tx = bolt.write()) {

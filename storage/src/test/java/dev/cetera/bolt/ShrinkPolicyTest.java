@@ -41,7 +41,7 @@ class ShrinkPolicyTest {
 
     /// Keys in rising order, of which every `keepOneIn`-th stays.
     private Bolt openFragmented(BoltOptions options, int keys, int keepOneIn, int valueBytes) throws IOException {
-        var bolt = Bolt.openCount(disk, FILE, options.withShrinkPolicy(ShrinkPolicy.NEVER));
+        var bolt = Bolt.open(disk, FILE, options.withShrinkPolicy(ShrinkPolicy.NEVER));
         for (int i = 0; i < keys; ) {
             try (var tx = bolt.write()) {
                 var bucket = tx.createBucket(BUCKET);
@@ -64,7 +64,7 @@ class ShrinkPolicyTest {
             }
         }
         bolt.close();
-        return Bolt.openCount(disk, FILE, options);
+        return Bolt.open(disk, FILE, options);
     }
 
     private static @Nullable String findProblem(Bolt bolt, int keys, int keepOneIn, int valueBytes) throws IOException {
@@ -215,7 +215,7 @@ class ShrinkPolicyTest {
                 var bytes = disk.bytes(FILE);
                 bytes[(int) (newestTxid % 2 * PAGE_SIZE) + 64] ^= 1;
                 copy.put(FILE, bytes);
-                try (var reopened = Bolt.openCount(copy, FILE, OPTIONS)) {
+                try (var reopened = Bolt.open(copy, FILE, OPTIONS)) {
                     assertThat(findProblem(reopened, KEYS, 5, 60))
                             .as("commit " + newestTxid)
                             .isNull();

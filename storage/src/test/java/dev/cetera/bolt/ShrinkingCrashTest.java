@@ -42,7 +42,7 @@ class ShrinkingCrashTest {
             disk = new FakeDisk(seed);
             disk.put(FILE.resolveSibling("other"), new byte[0]);
             after = new BoltModel();
-            try (var bolt = Bolt.openCount(disk, FILE, options.withShrinkPolicy(ShrinkPolicy.NEVER))) {
+            try (var bolt = Bolt.open(disk, FILE, options.withShrinkPolicy(ShrinkPolicy.NEVER))) {
                 for (int i = 0; i < 12; i++) {
                     change(bolt, 4);
                 }
@@ -98,7 +98,7 @@ class ShrinkingCrashTest {
                 return "the file ends before the last page of meta " + page;
             }
         }
-        try (var bolt = Bolt.openCount(recoveredDisk, FILE, workload.options);
+        try (var bolt = Bolt.open(recoveredDisk, FILE, workload.options);
                 var tx = bolt.read()) {
             var findings = tx.check();
             if (!findings.isEmpty()) {
@@ -136,7 +136,7 @@ class ShrinkingCrashTest {
 
     /// Returns whether the workload reaches that operation and crashes there.
     private static boolean crashesAt(Workload workload, int operation) throws IOException {
-        var bolt = Bolt.openCount(workload.disk, FILE, workload.options);
+        var bolt = Bolt.open(workload.disk, FILE, workload.options);
         workload.disk.failAt(workload.disk.operations() + operation, Fault.CRASH);
         try {
             for (int i = 0; i < STEPS; i++) {
@@ -153,7 +153,7 @@ class ShrinkingCrashTest {
         for (long seed : Seeds.range(0, SEEDS)) {
             var workload = new Workload(seed);
             var random = new Random(seed);
-            var bolt = Bolt.openCount(workload.disk, FILE, workload.options);
+            var bolt = Bolt.open(workload.disk, FILE, workload.options);
             for (int i = 0; i < STEPS && bolt.isWritable(); i++) {
                 if (random.nextInt(3) == 0) {
                     workload.disk.failAt(workload.disk.operations() + 1, Fault.NO_SPACE);
@@ -182,7 +182,7 @@ class ShrinkingCrashTest {
             var workload = new Workload(seed);
             var random = new Random(seed);
             List<Reader> readers = new ArrayList<>();
-            try (var bolt = Bolt.openCount(workload.disk, FILE, workload.options)) {
+            try (var bolt = Bolt.open(workload.disk, FILE, workload.options)) {
                 for (int i = 0; i < 4 * STEPS; i++) {
                     workload.step(bolt);
                     if (random.nextInt(4) == 0) {

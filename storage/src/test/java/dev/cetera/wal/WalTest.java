@@ -661,7 +661,7 @@ class WalTest {
 
     /// A mount point cannot be replaced, and a link must not be.
     @Test
-    void anExistingDirectoryOrALinkToOneIsKept(@TempDir Path root) throws IOException {
+    void createKeepsExistingDirectoryOrSymlink(@TempDir Path root) throws IOException {
         var volume = Files.createDirectory(root.resolve("volume"));
         var target = Files.createDirectory(root.resolve("target"));
         var link = Files.createSymbolicLink(root.resolve("link"), target);

@@ -1,5 +1,5 @@
 /// Test utilities shared by all modules: [Seeds] for randomized tests, [Await] for asynchronous conditions, and
-/// [Evidence] for the artifacts of failed tests. Does not depend on Cetera.
+/// [TestScope] for the artifacts of failed tests. Does not depend on Cetera.
 @NullMarked
 package dev.cetera.testkit;
 

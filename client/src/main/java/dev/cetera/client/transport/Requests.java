@@ -39,7 +39,7 @@ final class Requests {
     }
 
     /// Whether a stream is a finite transfer, which cannot continue on another member once it has begun.
-    static boolean isTransfer(MethodDescriptor<?, ?> method) {
+    static boolean isFiniteTransfer(MethodDescriptor<?, ?> method) {
         return method.getType() == MethodDescriptor.MethodType.SERVER_STREAMING
                 && !method.getFullMethodName().equals("v3electionpb.Election/Observe");
     }

@@ -381,16 +381,16 @@ public final class Transport {
 
     Metadata headers(CallSettings settings, String token) {
         var headers = new Metadata();
-        put(headers, "client-api-version", "3.3");
-        transportConfig.metadata().get().forEach((name, value) -> put(headers, name, value));
-        settings.metadata().forEach((name, value) -> put(headers, name, value));
+        putHeader(headers, "client-api-version", "3.3");
+        transportConfig.metadata().get().forEach((name, value) -> putHeader(headers, name, value));
+        settings.metadata().forEach((name, value) -> putHeader(headers, name, value));
         if (!token.isEmpty()) {
-            put(headers, "token", token);
+            putHeader(headers, "token", token);
         }
         return headers;
     }
 
-    private static void put(Metadata headers, String name, String value) {
+    private static void putHeader(Metadata headers, String name, String value) {
         headers.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value);
     }
 

@@ -306,7 +306,7 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
         /// Makes the stream evictable. Streams do not require a leader by default, so a probe checks for one.
         void registerWithMonitor() {
             transport.monitor().register(callee, this);
-            if (closed || (responded && Requests.isTransfer(method))) {
+            if (closed || (responded && Requests.isFiniteTransfer(method))) {
                 callee.member().calls.remove(this);
             } else if (transport.monitor().canFailOver(settings)) {
                 transport.monitor().probeIfDue(callee);
@@ -323,7 +323,7 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
             sending.lock();
             try {
                 var currentCall = call;
-                if (currentCall != null && !closed && !(responded && Requests.isTransfer(method))) {
+                if (currentCall != null && !closed && !(responded && Requests.isFiniteTransfer(method))) {
                     evicted = true;
                     currentCall.cancel(Failures.EVICTED.getDescription(), null);
                 }
@@ -343,7 +343,7 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
             } finally {
                 sending.unlock();
             }
-            if (Requests.isTransfer(method)) {
+            if (Requests.isFiniteTransfer(method)) {
                 callee.member().calls.remove(this);
             }
             return responded;

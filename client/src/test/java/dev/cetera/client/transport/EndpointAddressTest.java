@@ -47,7 +47,7 @@ class EndpointAddressTest {
     }
 
     @Test
-    void aListIsRefusedAsOneEndpoint() {
+    void parseRejectsAListOfEndpoints() {
         for (var list : List.of("a:1,b:2", "http://a:1/,http://b:2", "a:1 b:2", "a:1;b:2")) {
             assertThatThrownBy(() -> EndpointAddress.parse(list)).hasMessageContaining("do not belong in one endpoint");
         }

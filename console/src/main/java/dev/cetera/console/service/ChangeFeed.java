@@ -137,7 +137,7 @@ public final class ChangeFeed {
     private void count(Key key) {
         var folder = prefix;
         for (int depth = 0; depth < PREFIX_DEPTH; depth++) {
-            var subfolder = RangeCursor.throughSlash(key, folder.length());
+            var subfolder = RangeCursor.truncateAfterSlash(key, folder.length());
             if (depth == 0 || RangeCursor.endsWithSlash(subfolder)) {
                 folder = subfolder;
             }

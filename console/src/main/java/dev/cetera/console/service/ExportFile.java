@@ -183,7 +183,7 @@ public record ExportFile(Key prefix, List<Entry> entries) {
 
     /// Returns the start of a key as text.
     static String quote(Key key) {
-        return ByteText.of(RangeCursor.head(key, MAX_QUOTED_BYTES)) + (key.length() > MAX_QUOTED_BYTES ? "…" : "");
+        return ByteText.of(RangeCursor.truncate(key, MAX_QUOTED_BYTES)) + (key.length() > MAX_QUOTED_BYTES ? "…" : "");
     }
 
     private static void expect(JsonReader reader, JsonToken token, String message) throws IOException {

@@ -60,7 +60,7 @@ public final class KeyTree {
             readRevision = readRevision == 0 ? batch.header().revision() : readRevision;
             SequencedMap<Key, Long> children = new TreeMap<>();
             for (var keyValue : batch.kvs()) {
-                var child = RangeCursor.throughSlash(keyValue.key(), prefix.length());
+                var child = RangeCursor.truncateAfterSlash(keyValue.key(), prefix.length());
                 boolean isFolder = child.length() > prefix.length() && RangeCursor.endsWithSlash(child);
                 children.merge(child, isFolder ? 1L : 0L, Long::sum);
             }

@@ -35,7 +35,7 @@ public final class PrefixUsage {
             if (depth == MAX_DEPTH || key.length() == node.prefix.length()) {
                 return;
             }
-            var child = RangeCursor.throughSlash(key, node.prefix.length());
+            var child = RangeCursor.truncateAfterSlash(key, node.prefix.length());
             if (node.children.isEmpty() || !node.children.getLast().prefix.equals(child)) {
                 node.children.add(new PrefixUsage(child));
             }

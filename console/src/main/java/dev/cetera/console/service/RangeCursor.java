@@ -46,7 +46,7 @@ final class RangeCursor {
 
     /// Reads the next batch, which may be empty even if more keys follow.
     GetResponse next(GetOption option) {
-        var window = head(position, depth);
+        var window = truncate(position, depth);
         var range = scope.clip(KeyRange.between(position, window.prefixEnd())).getFirst();
         var response = kv.get(range, option);
         if (response.more()) {
@@ -87,16 +87,16 @@ final class RangeCursor {
     }
 
     /// Returns at most the first `length` bytes of `key`.
-    static Key head(Key key, int length) {
+    static Key truncate(Key key, int length) {
         return length >= key.length() ? key : Key.of(key.buffer().slice(0, length));
     }
 
     /// Returns `key` up to and including its first slash at or after `offset`, or all of it if there is none.
-    static Key throughSlash(Key key, int offset) {
+    static Key truncateAfterSlash(Key key, int offset) {
         var bytes = key.buffer().slice();
         for (int i = offset; i < key.length(); i++) {
             if (bytes.get(i) == '/') {
-                return head(key, i + 1);
+                return truncate(key, i + 1);
             }
         }
         return key;

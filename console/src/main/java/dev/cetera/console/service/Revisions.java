@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
 /// etcd has no request for either. A watch from the oldest revision would make the member load its whole history, so
 /// this class reads a single key at many revisions instead.
 public final class Revisions {
-    private static final int DEFAULT_DENSITY = 1000;
+    private static final int DEFAULT_PROBE_DENSITY = 1000;
 
     private final KV kv;
-    private final int density;
+    private final int probeDensity;
 
     /// The revisions that can be read.
     public record Span(long oldest, long current) {}
@@ -30,15 +30,16 @@ public final class Revisions {
     public record Deletion(@Nullable Long revision) {}
 
     public Revisions(KV kv) {
-        this(kv, DEFAULT_DENSITY);
+        this(kv, DEFAULT_PROBE_DENSITY);
     }
 
     /// Creates the service.
     ///
-    /// @param density the distance between two probes is their age in revisions divided by this, and at least 1
-    public Revisions(KV kv, int density) {
+    /// @param probeDensity the distance between two probes is their age in revisions divided by this, and at least
+    ///     1
+    public Revisions(KV kv, int probeDensity) {
         this.kv = kv;
-        this.density = density;
+        this.probeDensity = probeDensity;
     }
 
     /// Returns the revisions that can be read.
@@ -83,13 +84,14 @@ public final class Revisions {
         return new Deletion(findDeletion(key, span.oldest(), span.current()));
     }
 
-    /// Probes backward from `absentRevision` to `oldest`, and then again between the first hit and the miss before it.
+    /// Probes backward from `absentRevision` to `oldest`, and then again between the first hit and the miss before
+    /// it.
     private @Nullable Long findDeletion(Key key, long oldest, long absentRevision) {
         long lastMiss = absentRevision;
         while (lastMiss > oldest) {
             var revisions = new ArrayList<Long>();
             for (long revision = lastMiss; revision > oldest && revisions.size() < BatchReader.BATCH_OPS; ) {
-                revision = Math.max(oldest, revision - Math.max(1, (absentRevision - revision) / density));
+                revision = Math.max(oldest, revision - Math.max(1, (absentRevision - revision) / probeDensity));
                 revisions.add(revision);
             }
             var responses = new ArrayList<GetResponse>();

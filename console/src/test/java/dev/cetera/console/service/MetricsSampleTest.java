@@ -22,7 +22,7 @@ class MetricsSampleTest {
     }
 
     @Test
-    void aValueThatOverflowsIsSkipped() {
+    void sampleThatOverflowsADoubleIsSkipped() {
         assertThat(MemberMetrics.parse("a 1e999\nb 1e9\n", "").samples())
                 .containsExactly(new MemberMetrics.Sample("b", "", 1e9));
     }

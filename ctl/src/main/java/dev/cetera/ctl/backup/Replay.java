@@ -117,7 +117,7 @@ public final class Replay {
         var scratch = Objects.requireNonNull(file.toAbsolutePath().getParent());
         try (var history = new History(disk, point.chain(), base, scratch);
                 var ttls = new ScratchTable(scratch);
-                var bolt = Bolt.openCount(disk, file, BoltOptions.DEFAULTS);
+                var bolt = Bolt.open(disk, file, BoltOptions.DEFAULTS);
                 var backend = new BatchWriter(bolt)) {
             history.advanceTo(point.revision());
             readTtls(ttls);

@@ -81,7 +81,7 @@ public record SegmentHeader(
 
     /// As [#read], for the bytes from index 0 to the buffer's limit.
     public static SegmentHeader parse(Path path, ByteBuffer bytes) throws IOException {
-        var version = section(bytes, 0, IDENTITY_OFFSET);
+        var version = readSection(bytes, 0, IDENTITY_OFFSET);
         if (version == null || version.getLong() != MAGIC) {
             throw new CorruptionException(path, 0, "damaged segment header");
         }
@@ -90,10 +90,10 @@ public record SegmentHeader(
             throw new BackupException(path + " has backup format " + Integer.toUnsignedString(format)
                     + ", and this version of ceteractl reads format " + FORMAT);
         }
-        var identity = section(bytes, IDENTITY_OFFSET, FIRST_COMMIT_OFFSET - IDENTITY_OFFSET);
-        var commit = section(bytes, FIRST_COMMIT_OFFSET, COMMIT_BYTES);
+        var identity = readSection(bytes, IDENTITY_OFFSET, FIRST_COMMIT_OFFSET - IDENTITY_OFFSET);
+        var commit = readSection(bytes, FIRST_COMMIT_OFFSET, COMMIT_BYTES);
         if (commit == null) {
-            commit = section(bytes, SECOND_COMMIT_OFFSET, COMMIT_BYTES);
+            commit = readSection(bytes, SECOND_COMMIT_OFFSET, COMMIT_BYTES);
         }
         var header = identity == null || commit == null ? null : decode(identity, commit);
         if (header == null) {
@@ -104,7 +104,9 @@ public record SegmentHeader(
 
     /// Returns the offset of the copy of the commit record that [#read] does not use.
     static int spareCommitOffset(DiskFile file) throws IOException {
-        return section(file, FIRST_COMMIT_OFFSET, COMMIT_BYTES) == null ? FIRST_COMMIT_OFFSET : SECOND_COMMIT_OFFSET;
+        return readSection(file, FIRST_COMMIT_OFFSET, COMMIT_BYTES) == null
+                ? FIRST_COMMIT_OFFSET
+                : SECOND_COMMIT_OFFSET;
     }
 
     private static @Nullable SegmentHeader decode(ByteBuffer identity, ByteBuffer commit) {
@@ -136,14 +138,14 @@ public record SegmentHeader(
     }
 
     /// Reads a section that ends with its checksum. Returns null if the checksum is wrong or the file is too short.
-    static @Nullable ByteBuffer section(DiskFile file, long offset, int length) throws IOException {
+    static @Nullable ByteBuffer readSection(DiskFile file, long offset, int length) throws IOException {
         var bytes = ByteBuffer.allocate(length);
         var _ = file.read(bytes, offset);
-        return section(bytes.flip(), 0, length);
+        return readSection(bytes.flip(), 0, length);
     }
 
     /// Returns a section of a buffer that ends with its checksum, or null if that is wrong or cut off.
-    public static @Nullable ByteBuffer section(ByteBuffer bytes, int offset, int length) {
+    public static @Nullable ByteBuffer readSection(ByteBuffer bytes, int offset, int length) {
         int bodyLength = length - Integer.BYTES;
         boolean valid = offset + length <= bytes.limit()
                 && bytes.getInt(offset + bodyLength) == checksum(bytes.slice(offset, bodyLength));

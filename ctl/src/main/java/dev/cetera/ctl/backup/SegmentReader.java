@@ -24,7 +24,7 @@ final class SegmentReader {
     /// The last complete revision.
     private long revision;
     /// The number of changes read so far in the next revision.
-    private int sub;
+    private int subRevision;
 
     /// Creates a reader.
     ///
@@ -48,7 +48,9 @@ final class SegmentReader {
                 return false;
             }
         }
-        if (offset != header.length() || sub != 0 || revision != header.end().revision()) {
+        if (offset != header.length()
+                || subRevision != 0
+                || revision != header.end().revision()) {
             throw damageError("the records do not end at the committed revision");
         }
         return true;
@@ -56,7 +58,7 @@ final class SegmentReader {
 
     private boolean readBlock() throws IOException {
         requireBytes(Records.BLOCK_HEADER_BYTES);
-        var block = SegmentHeader.section(file, offset, Records.BLOCK_HEADER_BYTES);
+        var block = SegmentHeader.readSection(file, offset, Records.BLOCK_HEADER_BYTES);
         if (block == null) {
             throw damageError("wrong checksum of a block header");
         }
@@ -124,7 +126,9 @@ final class SegmentReader {
 
     private void change(boolean delete, ByteBuffer records) throws IOException {
         int length = records.getInt();
-        if (length <= 0 || length > Math.min(records.remaining(), Records.MAX_ROW_BYTES) || sub > Revision.MAX_SUB) {
+        if (length <= 0
+                || length > Math.min(records.remaining(), Records.MAX_ROW_BYTES)
+                || subRevision > Revision.MAX_SUB) {
             throw damageError("invalid length of a change");
         }
         var row = new byte[length];
@@ -134,19 +138,19 @@ final class SegmentReader {
             throw damageError("invalid key-value record");
         }
         if (revision >= afterRevision) {
-            visitor.change(revision + 1, sub, delete, row);
+            visitor.change(revision + 1, subRevision, delete, row);
         }
-        sub++;
+        subRevision++;
     }
 
     private boolean endOfRevision(long endedRevision, long receivedMillis, long completeMillis) throws IOException {
         if (endedRevision != revision + 1
                 || endedRevision > header.end().revision()
-                || (sub == 0 && endedRevision > afterRevision)) {
+                || (subRevision == 0 && endedRevision > afterRevision)) {
             throw damageError("revision " + endedRevision + " is empty or does not follow revision " + revision);
         }
         revision = endedRevision;
-        sub = 0;
+        subRevision = 0;
         return endedRevision <= afterRevision || visitor.endOfRevision(endedRevision, receivedMillis, completeMillis);
     }
 

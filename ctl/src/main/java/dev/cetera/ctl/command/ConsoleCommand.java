@@ -58,7 +58,7 @@ final class ConsoleCommand {
             try (var server = listen(session, (int) port)) {
                 session.println(server.url());
                 session.warn(
-                        session.flags().is("allow-writes")
+                        session.flags().isTrue("allow-writes")
                                 ? "Open this URL in a browser. Changes are allowed. Press Ctrl-C to stop."
                                 : "Open this URL in a browser. The console is read-only without --allow-writes."
                                         + " Press Ctrl-C to stop.");
@@ -71,7 +71,7 @@ final class ConsoleCommand {
             var target = session.target();
             var timeout = session.timeout();
             var client = session.client(withBoundedResponses(target));
-            boolean allowWrites = session.flags().is("allow-writes");
+            boolean allowWrites = session.flags().isTrue("allow-writes");
             var reports = new ConsoleReports(target, timeout);
             session.onClose(reports::close);
             try {
@@ -97,7 +97,7 @@ final class ConsoleCommand {
         private static Target withBoundedResponses(Target target) {
             var limits = target.limits();
             int receiveBytes = Math.min(limits.receiveBytes(), ConsoleServer.MAX_RECEIVE_BYTES);
-            return target.with(new ClientConfig.Limits(Math.min(limits.sendBytes(), receiveBytes), receiveBytes));
+            return target.withTls(new ClientConfig.Limits(Math.min(limits.sendBytes(), receiveBytes), receiveBytes));
         }
 
         private static List<String> diagnose(Target target) {

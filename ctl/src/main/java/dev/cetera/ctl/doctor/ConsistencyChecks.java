@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 /// Compares the revisions, auth revisions and member lists of live members. A value counts only if it was the same in
 /// both samples of its member. Stateless.
 final class ConsistencyChecks {
-    private static final String REPLACE_DIFFERING = "# Replace the member that differs:\n" + Remedies.REPLACE_ANY;
+    private static final String REPLACE_DIFFERING = "# Replace the member that differs:\n" + Remedies.REPLACE_TEMPLATE;
 
     private ConsistencyChecks() {}
 

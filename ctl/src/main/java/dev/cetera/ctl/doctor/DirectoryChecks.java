@@ -82,7 +82,7 @@ final class DirectoryChecks {
                 Findings.CLUSTER,
                 directory.path() + " cannot be used: " + IoErrors.describe(failure),
                 "# Without a quorum, recover from another directory or a backup. With one, replace the member:\n"
-                        + Remedies.REPLACE_ANY);
+                        + Remedies.REPLACE_TEMPLATE);
     }
 
     private static void compareHashes(List<StoppedMember> members, Path scratch, Findings findings) throws IOException {

@@ -65,7 +65,7 @@ final class Findings {
     String replacementRemedy(long id) {
         return autopilotMemberIds.contains(id)
                 ? Remedies.REPLACE_BY_AUTOPILOT
-                : Remedies.replace(id, addCommands.getOrDefault(id, Remedies.ADD_ANY));
+                : Remedies.replace(id, addCommands.getOrDefault(id, Remedies.ADD_TEMPLATE));
     }
 
     void addNotChecked(String member, String message, String remedy) {

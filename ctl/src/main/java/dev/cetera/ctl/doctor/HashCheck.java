@@ -24,7 +24,7 @@ final class HashCheck {
 
     /// One member's hash.
     record MemberHash(long id, String name, KvHash hash) {
-        List<Long> range() {
+        List<Long> revisionRange() {
             return List.of(hash.revision(), hash.compactRevision());
         }
     }
@@ -181,7 +181,7 @@ final class HashCheck {
 
     /// Reports the members whose hash differs from that of a majority, or all hashes if there is no majority.
     static void compare(List<MemberHash> hashes, Findings findings) {
-        var groups = hashes.stream().collect(Collectors.groupingBy(MemberHash::range));
+        var groups = hashes.stream().collect(Collectors.groupingBy(MemberHash::revisionRange));
         if (groups.size() > 1) {
             findings.addNotChecked(
                     Findings.CLUSTER,

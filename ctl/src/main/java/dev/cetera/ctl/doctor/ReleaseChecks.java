@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// Checks the releases of a live cluster's members, and whether the target release supports the cluster's data.
 /// Stateless.
 final class ReleaseChecks {
-    private static final Pattern FLAG = Pattern.compile("--?([a-z0-9-]+)");
+    private static final Pattern FLAG_PATTERN = Pattern.compile("--?([a-z0-9-]+)");
 
     private ReleaseChecks() {}
 
@@ -116,7 +116,7 @@ final class ReleaseChecks {
             return;
         }
         var unsupportedFlags = arguments.asList().stream()
-                .map(argument -> FLAG.matcher(argument.isJsonPrimitive() ? argument.getAsString() : ""))
+                .map(argument -> FLAG_PATTERN.matcher(argument.isJsonPrimitive() ? argument.getAsString() : ""))
                 .filter(Matcher::lookingAt)
                 .map(match -> match.group(1))
                 .filter(flag -> ReleaseFlags.isUnsupported(target, flag))
@@ -141,7 +141,7 @@ final class ReleaseChecks {
         var withKnownRelease =
                 members.stream().filter(member -> member.release() != null).toList();
         var rules = withKnownRelease.stream()
-                .map(member -> PatchDifferences.permissionChecksOf(rulesOf(member)))
+                .map(member -> PatchDifferences.permissionChecksOf(permissionRelease(member)))
                 .distinct();
         // The auth revision is 1 until the first user or role is added.
         boolean hasUsers = withKnownRelease.stream().anyMatch(member -> member.authRevision() > 1);
@@ -158,7 +158,7 @@ final class ReleaseChecks {
     }
 
     /// An earlier build of Cetera presents an earlier patch, but has the permission checks of the last one.
-    private static Version rulesOf(MemberState member) {
+    private static Version permissionRelease(MemberState member) {
         var release = Objects.requireNonNull(member.release());
         return member.metrics().isCetera() ? Releases.presentedAt(release, release) : release;
     }

@@ -9,10 +9,10 @@ final class Remedies {
     static final String EXAMINE_DIRECTORY =
             "ceteractl cluster doctor --data-dir DIR  # on each member, while it is stopped";
     static final String USE_ROOT = "ceteractl cluster doctor --user root";
-    static final String ADD_ANY = "ceteractl member add NAME --peer-urls URLS";
+    static final String ADD_TEMPLATE = "ceteractl member add NAME --peer-urls URLS";
 
     /// The remedy that replaces a member of the operator's choice.
-    static final String REPLACE_ANY = replace("ceteractl member remove NAME", ADD_ANY);
+    static final String REPLACE_TEMPLATE = replace("ceteractl member remove NAME", ADD_TEMPLATE);
 
     static final String REPLACE_BY_AUTOPILOT =
             "# Stop the member, move its data directory aside, and start it as before. Autopilot replaces it.";
@@ -40,7 +40,7 @@ final class Remedies {
 
     /// Returns the remedy that replaces a member.
     ///
-    /// @param addCommand the result of [#add], or [#ADD_ANY]
+    /// @param addCommand the result of [#add], or [#ADD_TEMPLATE]
     static String replace(long memberId, String addCommand) {
         return replace(remove(memberId), addCommand);
     }

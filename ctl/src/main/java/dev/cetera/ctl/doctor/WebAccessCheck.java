@@ -9,7 +9,7 @@ import java.util.List;
 /// sends such a cross-origin request as a serializable read. Stateless.
 final class WebAccessCheck {
     /// Counts the key `\0`.
-    private static final String READ = "{\"key\":\"AA==\",\"count_only\":true,\"serializable\":true}";
+    private static final String PROBE_REQUEST = "{\"key\":\"AA==\",\"count_only\":true,\"serializable\":true}";
 
     private WebAccessCheck() {}
 
@@ -40,8 +40,8 @@ final class WebAccessCheck {
     private static boolean isOpen(MemberHttp http, MemberState member) throws InterruptedException {
         // etcd 3.2 and 3.3 have only the older path.
         for (var path : List.of("/v3/kv/range", "/v3alpha/kv/range")) {
-            int status =
-                    http.postFromForeignOrigin(member.endpoint(), path, READ).status();
+            int status = http.postFromForeignOrigin(member.endpoint(), path, PROBE_REQUEST)
+                    .status();
             if (status != 404) {
                 return status == 200;
             }

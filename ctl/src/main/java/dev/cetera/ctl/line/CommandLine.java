@@ -64,7 +64,7 @@ public record CommandLine<S>(
         knownFlags.add(HELP);
         var reader = new Reader(new Flags(knownFlags, command.fixedFlags()), line);
         reader.read();
-        var action = reader.flags.is(HELP.name()) ? Action.HELP : Action.RUN;
+        var action = reader.flags.isTrue(HELP.name()) ? Action.HELP : Action.RUN;
         int argsBefore = reader.separatorIndex < 0 ? reader.args.size() : reader.separatorIndex;
         return new CommandLine<>(command, reader.flags, List.copyOf(reader.args), argsBefore, action);
     }

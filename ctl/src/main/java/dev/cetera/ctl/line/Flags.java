@@ -42,11 +42,11 @@ public final class Flags {
     }
 
     public String text(String name) {
-        return RawText.toDisplayString(raw(name));
+        return RawText.toDisplayString(rawText(name));
     }
 
     /// Returns the value as [RawText], which preserves the bytes of keys.
-    public String raw(String name) {
+    public String rawText(String name) {
         var flag = flagsByName.get(name);
         var value = flag == null ? fixedValues.get(name) : values.getOrDefault(name, flag.defaultValue());
         if (value == null) {
@@ -55,7 +55,7 @@ public final class Flags {
         return value;
     }
 
-    public boolean is(String name) {
+    public boolean isTrue(String name) {
         return GoStrconv.parseBool(text(name));
     }
 

@@ -37,7 +37,7 @@ public record V2CommandLine<S>(Command<S> command, Flags globals, Flags flags, L
     public static <S> V2CommandLine<S> read(Command<S> root, List<String> words) throws BadFlagException {
         var globals = flagsOf(root);
         var line = new V2CommandLine<>(root, globals, globals, parse(root, globals, words));
-        while (!line.flags.is(HELP.name()) && !line.arguments.isEmpty()) {
+        while (!line.flags.isTrue(HELP.name()) && !line.arguments.isEmpty()) {
             var child = child(line.command, line.arguments.getFirst());
             if (child == null) {
                 break;

@@ -85,7 +85,7 @@ public record V2Backup(Disk disk, Path snapDirectory, Path walDirectory) {
         } catch (V2FormatException | MalformedException e) {
             throw new IOException(e.getMessage(), e);
         }
-        try (var bolt = Bolt.openCount(disk, targetSnap.resolve("db"), BoltOptions.DEFAULTS);
+        try (var bolt = Bolt.open(disk, targetSnap.resolve("db"), BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             Restore.resetCluster(tx, List.of(member), end.index(), end.term());
             tx.commit();

@@ -68,7 +68,7 @@ public final class AuthPrinter {
         }
         for (var permission : response.getPermList()) {
             if (permission.getPermType() == type || permission.getPermType() == Permission.Type.READWRITE) {
-                out.raw(ByteString.copyFromUtf8("\t")
+                out.writeRaw(ByteString.copyFromUtf8("\t")
                         .concat(formatRange(permission, out))
                         .concat(ByteString.copyFromUtf8("\n")));
             }

@@ -36,7 +36,7 @@ public final class ClusterStatusPrinter {
                 .add("Client Addrs", member -> escape(String.join(",", member.getClientURLsList())))
                 .table(status.getMembersList());
         return Printable.of(status, out -> {
-                    out.text(table.render(Table.Frame.ASCII));
+                    out.print(table.render(Table.Frame.ASCII));
                     out.line(summary(status));
                     status.getActivitiesList().forEach(activity -> out.line("- " + escape(activity)));
                     for (var member : status.getMembersList()) {

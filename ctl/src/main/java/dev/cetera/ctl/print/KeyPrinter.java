@@ -31,10 +31,10 @@ public final class KeyPrinter {
     }
 
     public static Printable put(PutResponse response) {
-        return Printable.of(response, out -> simple(out, response)).withFields(out -> fields(out, response));
+        return Printable.of(response, out -> printSimple(out, response)).withFields(out -> fields(out, response));
     }
 
-    private static void simple(Output out, PutResponse response) {
+    private static void printSimple(Output out, PutResponse response) {
         out.line("OK");
         if (response.hasPrevKv()) {
             out.keyValue(response.getPrevKv());
@@ -49,10 +49,10 @@ public final class KeyPrinter {
     }
 
     public static Printable delete(DeleteRangeResponse response) {
-        return Printable.of(response, out -> simple(out, response)).withFields(out -> fields(out, response));
+        return Printable.of(response, out -> printSimple(out, response)).withFields(out -> fields(out, response));
     }
 
-    private static void simple(Output out, DeleteRangeResponse response) {
+    private static void printSimple(Output out, DeleteRangeResponse response) {
         out.line(String.valueOf(response.getDeleted()));
         response.getPrevKvsList().forEach(out::keyValue);
     }
@@ -64,7 +64,7 @@ public final class KeyPrinter {
     }
 
     public static Printable txn(TxnResponse response, Version release) {
-        return Printable.of(response, out -> simple(out, response))
+        return Printable.of(response, out -> printSimple(out, response))
                 .withFields(out -> {
                     Printable.header(out, response.getHeader());
                     out.field("Succeeded", response.getSucceeded());
@@ -77,15 +77,15 @@ public final class KeyPrinter {
                         .toString());
     }
 
-    private static void simple(Output out, TxnResponse response) {
+    private static void printSimple(Output out, TxnResponse response) {
         out.line(response.getSucceeded() ? "SUCCESS" : "FAILURE");
         for (var op : response.getResponsesList()) {
             out.line("");
             switch (op.getResponseCase()) {
                 case RESPONSE_RANGE -> op.getResponseRange().getKvsList().forEach(out::keyValue);
-                case RESPONSE_PUT -> simple(out, op.getResponsePut());
-                case RESPONSE_DELETE_RANGE -> simple(out, op.getResponseDeleteRange());
-                case RESPONSE_TXN -> simple(out, op.getResponseTxn());
+                case RESPONSE_PUT -> printSimple(out, op.getResponsePut());
+                case RESPONSE_DELETE_RANGE -> printSimple(out, op.getResponseDeleteRange());
+                case RESPONSE_TXN -> printSimple(out, op.getResponseTxn());
                 case RESPONSE_NOT_SET -> out.line("unexpected response");
             }
         }
@@ -109,7 +109,7 @@ public final class KeyPrinter {
                 .setCanceled(response.getCanceled())
                 .setCreated(response.getCreated())
                 .build();
-        return Printable.of(visible, out -> visible.getEventsList().forEach(event -> simple(out, event)))
+        return Printable.of(visible, out -> visible.getEventsList().forEach(event -> printSimple(out, event)))
                 .withFields(out -> {
                     Printable.header(out, visible.getHeader());
                     visible.getEventsList().forEach(event -> fields(out, event));
@@ -117,7 +117,7 @@ public final class KeyPrinter {
                 .withJson(() -> json(visible));
     }
 
-    private static void simple(Output out, Event event) {
+    private static void printSimple(Output out, Event event) {
         out.line(event.getType().name());
         if (event.hasPrevKv()) {
             out.keyValue(event.getPrevKv());

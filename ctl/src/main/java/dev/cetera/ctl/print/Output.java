@@ -75,26 +75,26 @@ public final class Output {
         line("\"" + name + "\" : " + value);
     }
 
-    public void text(String text) {
+    public void print(String text) {
         stream.print(text);
     }
 
-    public void raw(ByteString content) {
+    public void writeRaw(ByteString content) {
         stream.writeBytes(content.toByteArray());
     }
 
     public void keyValue(KeyValue keyValue) {
         if (mode == KeyValueMode.KEYS_AND_VALUES) {
-            bytesLine(keyValue.getKey());
+            printBytes(keyValue.getKey());
         }
-        bytesLine(keyValue.getValue());
+        printBytes(keyValue.getValue());
     }
 
-    private void bytesLine(ByteString content) {
+    private void printBytes(ByteString content) {
         if (encoding == Encoding.HEX) {
             line(GoStrconv.hex(content));
         } else {
-            raw(content.concat(ByteString.copyFromUtf8("\n")));
+            writeRaw(content.concat(ByteString.copyFromUtf8("\n")));
         }
     }
 

@@ -73,13 +73,13 @@ public record Printable(
                 if (table == null) {
                     throw new UnsupportedFormatException(format);
                 }
-                out.text(table.render(out.has(Feature.CTL_BOX_TABLES) ? Table.Frame.BOX : Table.Frame.ASCII));
+                out.print(table.render(out.has(Feature.CTL_BOX_TABLES) ? Table.Frame.BOX : Table.Frame.ASCII));
             }
             case PROTOBUF -> {
                 if (protobuf == null) {
                     throw new UnsupportedFormatException(format);
                 }
-                out.raw(protobuf.get());
+                out.writeRaw(protobuf.get());
             }
         }
         out.flush();

@@ -49,7 +49,7 @@ public record Table(List<String> header, List<List<String>> rows) {
                     rows.stream().mapToInt(row -> width(row.get(column))).max().orElse(0));
         }
         var bar = frame.vertical;
-        var out = new StringBuilder(rule(widths, frame, frame.top));
+        var out = new StringBuilder(borderLine(widths, frame, frame.top));
         for (int i = 0; i < widths.length; i++) {
             var title = header.get(i).toUpperCase(Locale.ROOT);
             int gap = widths[i] - title.length();
@@ -60,7 +60,7 @@ public record Table(List<String> header, List<List<String>> rows) {
                     .append(title)
                     .append(" ".repeat(right));
         }
-        out.append(" " + bar + "\n").append(rule(widths, frame, frame.middle));
+        out.append(" " + bar + "\n").append(borderLine(widths, frame, frame.middle));
         for (var row : rows) {
             for (int i = 0; i < widths.length; i++) {
                 out.append(i == 0 ? bar + " " : " " + bar + " ")
@@ -69,14 +69,14 @@ public record Table(List<String> header, List<List<String>> rows) {
             }
             out.append(" " + bar + "\n");
         }
-        return out.append(rule(widths, frame, frame.bottom)).toString();
+        return out.append(borderLine(widths, frame, frame.bottom)).toString();
     }
 
     private static int width(String text) {
         return text.codePointCount(0, text.length());
     }
 
-    private static String rule(int[] widths, Frame frame, String junctions) {
+    private static String borderLine(int[] widths, Frame frame, String junctions) {
         return Arrays.stream(widths)
                 .mapToObj(width -> frame.horizontal.repeat(width + 2))
                 .collect(Collectors.joining(

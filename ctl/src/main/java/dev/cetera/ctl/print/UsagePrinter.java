@@ -41,8 +41,8 @@ public record UsagePrinter(Order order, int rows) {
             out.append("; without ").append(String.join(", ", report.missing()));
         }
         out.append('\n')
-                .append(loads("Prefix", report.prefixes(), load -> prefix(load.name())))
-                .append(loads("Client", report.clients(), load -> load.kind() + " " + load.name()));
+                .append(loadTable("Prefix", report.prefixes(), load -> prefix(load.name())))
+                .append(loadTable("Client", report.clients(), load -> load.kind() + " " + load.name()));
         if (report.storedRevision() == 0) {
             return out.append("The stored keys are still being counted.\n").toString();
         }
@@ -50,13 +50,13 @@ public record UsagePrinter(Order order, int rows) {
                 .add("Prefix", row -> prefix(row.prefix()))
                 .add("Keys", UsageReport.Stored::keys)
                 .add("Size", row -> GoHumanize.bytes(row.bytes()))
-                .table(stored(report));
+                .table(topStoredRows(report));
         return out.append("Stored at revision " + report.storedRevision() + "\n")
                 .append(stored.render(Table.Frame.ASCII))
                 .toString();
     }
 
-    private String loads(String title, List<UsageReport.Load> loads, Function<UsageReport.Load, Object> name) {
+    private String loadTable(String title, List<UsageReport.Load> loads, Function<UsageReport.Load, Object> name) {
         return new Columns<UsageReport.Load>()
                 .add(title, name)
                 .add("Requests", load -> decimal(load.requests(), 1))
@@ -76,7 +76,7 @@ public record UsagePrinter(Order order, int rows) {
         return BigDecimal.valueOf(value).setScale(digits, RoundingMode.HALF_UP).toPlainString();
     }
 
-    private List<UsageReport.Stored> stored(UsageReport report) {
+    private List<UsageReport.Stored> topStoredRows(UsageReport report) {
         return topRows(report.stored(), row -> (double) (order == Order.KEYS ? row.keys() : row.bytes()));
     }
 
@@ -102,7 +102,7 @@ public record UsagePrinter(Order order, int rows) {
                 .name("storedRevision")
                 .raw(report.storedRevision())
                 .name("stored")
-                .raw(array(stored(report), UsagePrinter::json))
+                .raw(array(topStoredRows(report), UsagePrinter::json))
                 .close()
                 .toString();
     }

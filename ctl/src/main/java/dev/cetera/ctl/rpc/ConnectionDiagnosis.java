@@ -124,7 +124,7 @@ public final class ConnectionDiagnosis {
                 return Optional.of(
                         e.getCause() instanceof EOFException
                                 ? CLOSED_IN_HANDSHAKE
-                                : failures().explainHandshake(e));
+                                : connectFailures().explainHandshake(e));
             } catch (SocketException | EOFException e) {
                 return Optional.of(CLOSED_IN_HANDSHAKE);
             }
@@ -133,7 +133,7 @@ public final class ConnectionDiagnosis {
         }
     }
 
-    private ConnectFailures failures() {
+    private ConnectFailures connectFailures() {
         return new ConnectFailures(
                 usesTls(),
                 encryption.caFile() == null
@@ -153,15 +153,16 @@ public final class ConnectionDiagnosis {
                 return Optional.empty();
             }
             if (response.length == 0 && !usesTls()) {
-                return Optional.of(StartupResponse.REASON + "; or " + failures().explainClose());
+                return Optional.of(
+                        StartupResponse.REASON + "; or " + connectFailures().explainClose());
             }
         } catch (SocketTimeoutException e) {
             return Optional.of(NO_RESPONSE_MESSAGE);
         } catch (SSLException e) {
-            return Optional.of(failures().explainAlert(String.valueOf(e.getMessage())));
+            return Optional.of(connectFailures().explainAlert(String.valueOf(e.getMessage())));
         } catch (SocketException e) {
             // Treat a connection reset like a response that is not HTTP/2.
         }
-        return Optional.of(failures().explainClose());
+        return Optional.of(connectFailures().explainClose());
     }
 }

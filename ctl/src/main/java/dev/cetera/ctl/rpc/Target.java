@@ -119,11 +119,11 @@ public record Target(
         return new Target(newEndpoints, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, login, token, limits);
     }
 
-    public Target with(TlsSettings replacement) {
+    public Target withTls(TlsSettings replacement) {
         return new Target(endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, replacement, login, token, limits);
     }
 
-    public Target with(ClientConfig.Limits replacement) {
+    public Target withTls(ClientConfig.Limits replacement) {
         return new Target(
                 endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, login, token, replacement);
     }

@@ -133,7 +133,7 @@ public final class GlobalFlags {
         return switch (flag.kind()) {
             case LIST -> "[" + flags.text(flag.name()) + "]";
             case DURATION -> GoDuration.format(flags.duration(flag.name()));
-            case BOOL -> String.valueOf(flags.is(flag.name()));
+            case BOOL -> String.valueOf(flags.isTrue(flag.name()));
             case TEXT, INT ->
                 switch (flag.name()) {
                     case "user" -> flags.text("user").replaceFirst(":.*", "");
@@ -181,7 +181,7 @@ public final class GlobalFlags {
                     .endpointsOf(domain, flags.text("discovery-srv-name"))
                     .config()
                     .endpoints();
-            return flags.is("insecure-discovery")
+            return flags.isTrue("insecure-discovery")
                     ? discovered
                     : discovered.stream()
                             .filter(endpoint -> endpoint.startsWith("https://"))
@@ -199,19 +199,19 @@ public final class GlobalFlags {
         var certificate = file(flags, "cert");
         var key = file(flags, "key");
         var caFile = file(flags, "cacert");
-        var domain = flags.is("insecure-discovery") ? "" : flags.text("discovery-srv");
+        var domain = flags.isTrue("insecure-discovery") ? "" : flags.text("discovery-srv");
         var useTls = certificate != null
                 || key != null
                 || caFile != null
                 || !domain.isEmpty()
-                || !flags.is("insecure-transport");
+                || !flags.isTrue("insecure-transport");
         return new Target.TlsSettings(
                 caFile,
                 certificate,
                 key,
                 domain.isEmpty() ? null : domain,
                 useTls ? Target.TlsMode.UNLESS_HTTP : Target.TlsMode.FOR_HTTPS,
-                flags.is("insecure-skip-tls-verify") ? Target.CertVerification.NONE : Target.CertVerification.ALL);
+                flags.isTrue("insecure-skip-tls-verify") ? Target.CertVerification.NONE : Target.CertVerification.ALL);
     }
 
     private static @Nullable Path file(Flags flags, String name) throws CommandException {

@@ -119,7 +119,7 @@ public final class Session implements AutoCloseable {
     }
 
     public Output out() {
-        var bytes = flags().is("hex") ? Output.Encoding.HEX : Output.Encoding.RAW;
+        var bytes = flags().isTrue("hex") ? Output.Encoding.HEX : Output.Encoding.RAW;
         return new Output(terminal.out(), bytes, Output.KeyValueMode.KEYS_AND_VALUES, outputRelease);
     }
 
@@ -178,7 +178,7 @@ public final class Session implements AutoCloseable {
 
     public Target target() throws CommandException, IOException {
         if (target == null) {
-            if (flags().is("debug")) {
+            if (flags().isTrue("debug")) {
                 GlobalFlags.debugLines(flags()).forEach(terminal.err()::println);
             }
             target = GlobalFlags.target(flags(), passwords());
@@ -194,7 +194,7 @@ public final class Session implements AutoCloseable {
 
     /// Returns the endpoints of the flags, or with `--cluster` the client URLs of all members.
     public List<String> selectedEndpoints() throws CommandException, IOException {
-        if (!flags().is("cluster")) {
+        if (!flags().isTrue("cluster")) {
             return target().endpoints();
         }
         try {

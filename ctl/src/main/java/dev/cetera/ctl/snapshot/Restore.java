@@ -55,7 +55,7 @@ public record Restore(
             // A file from a data directory has checksums, which the commit below drops.
             RecordCheck.verify(file);
         }
-        try (var bolt = Bolt.openCount(disk, snapDirectory.resolve("db"), BoltOptions.DEFAULTS);
+        try (var bolt = Bolt.open(disk, snapDirectory.resolve("db"), BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             resetCluster(tx, initialCluster.members(), initialCluster.members().size(), TERM);
             if (revisionBump > 0) {

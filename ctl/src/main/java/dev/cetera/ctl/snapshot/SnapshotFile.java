@@ -57,10 +57,10 @@ public final class SnapshotFile {
         private static final long serialVersionUID = 1;
 
         WrongHashException(byte[] expected, byte[] actual) {
-            super("expected sha256 " + decimal(expected) + ", got " + decimal(actual));
+            super("expected sha256 " + formatBytes(expected) + ", got " + formatBytes(actual));
         }
 
-        private static String decimal(byte[] bytes) {
+        private static String formatBytes(byte[] bytes) {
             var text = new StringBuilder("[");
             for (byte value : bytes) {
                 text.append(text.length() == 1 ? "" : " ").append(value & 0xff);

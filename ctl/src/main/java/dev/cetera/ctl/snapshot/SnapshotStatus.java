@@ -24,7 +24,7 @@ import java.util.zip.CRC32C;
 /// @param totalSize the size of all pages, in bytes
 /// @param storageVersion such as `3.6.0`; empty for files of older releases
 public record SnapshotStatus(long hash, long revision, long totalKeys, long totalSize, String storageVersion) {
-    private static final byte[] KEY = "key".getBytes(UTF_8);
+    private static final byte[] KEY_BUCKET = "key".getBytes(UTF_8);
 
     /// Computes the status. Checks all pages, and the checksums of a file from a data directory.
     ///
@@ -61,7 +61,7 @@ public record SnapshotStatus(long hash, long revision, long totalKeys, long tota
                 crc.update(key);
                 crc.update(cursor.value());
                 keys++;
-                if (Arrays.equals(name, KEY)) {
+                if (Arrays.equals(name, KEY_BUCKET)) {
                     revision = ByteBuffer.wrap(key).getLong();
                 }
             }

@@ -11,13 +11,15 @@ final class AuthCommands {
             "turn authentication on or off",
             List.of(),
             List.of(
-                    Command.of("enable", "turn authentication on", session -> change(session, "PUT", "Enabled")),
+                    Command.of("enable", "turn authentication on", session -> setAuthState(session, "PUT", "Enabled")),
                     Command.of(
-                            "disable", "turn authentication off", session -> change(session, "DELETE", "Disabled"))));
+                            "disable",
+                            "turn authentication off",
+                            session -> setAuthState(session, "DELETE", "Disabled"))));
 
     private AuthCommands() {}
 
-    private static void change(V2Session session, String method, String state)
+    private static void setAuthState(V2Session session, String method, String state)
             throws IOException, InterruptedException {
         session.requireNoArguments();
         var _ = session.send(V2Request.of(method, "/v2/auth/enable")).expect(200, 201);

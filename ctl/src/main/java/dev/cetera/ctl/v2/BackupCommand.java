@@ -43,7 +43,7 @@ final class BackupCommand {
         var snap = source.resolve("member/snap");
         var backup = new V2Backup(disk, snap, wal(session, "wal-dir", source));
         try (var directories = new RestoreDirectories(disk, target, targetWal)) {
-            if (session.flags().is("with-v3")) {
+            if (session.flags().isTrue("with-v3")) {
                 try (var _ = lock(session, disk, snap.resolve("db"))) {
                     directories.create();
                     backup.writeWithV3(directories.snap(), directories.wal());

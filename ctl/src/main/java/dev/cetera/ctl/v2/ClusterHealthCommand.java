@@ -34,7 +34,7 @@ final class ClusterHealthCommand {
             session.println("cluster may be unhealthy: failed to list members");
             throw ExitException.error(ExitException.SERVER_ERROR, e);
         }
-        if (session.flags().is("forever")) {
+        if (session.flags().isTrue("forever")) {
             session.untilSignal(() -> {
                 while (true) {
                     var _ = checkAll(session, members);

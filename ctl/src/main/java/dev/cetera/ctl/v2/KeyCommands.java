@@ -26,7 +26,7 @@ final class KeyCommands {
             Command.of(
                     "mk <key> <value>",
                     "create a key that does not exist",
-                    KeyCommands::make,
+                    KeyCommands::createKey,
                     Flag.bool("in-order", false, "create the next numbered key in the directory <key>"),
                     TTL),
             Command.of(
@@ -111,8 +111,8 @@ final class KeyCommands {
             throws IOException, InterruptedException {
         var query = Map.of(
                 "recursive", String.valueOf(recursive),
-                "sorted", String.valueOf(session.flags().is("sort")),
-                "quorum", String.valueOf(session.flags().is("quorum")));
+                "sorted", String.valueOf(session.flags().isTrue("sort")),
+                "quorum", String.valueOf(session.flags().isTrue("quorum")));
         return call(session, request("GET", key).withQuery(query));
     }
 
@@ -126,7 +126,7 @@ final class KeyCommands {
 
     private static void list(V2Session session) throws IOException, InterruptedException {
         var key = session.arguments().isEmpty() ? "/" : key(session);
-        var result = read(session, key, session.flags().is("recursive"));
+        var result = read(session, key, session.flags().isTrue("recursive"));
         if (!session.format().equals("simple")) {
             result.print(session);
         } else if (result.node().dir()) {
@@ -138,13 +138,13 @@ final class KeyCommands {
 
     private static void printChildren(V2Session session, Node directory) {
         for (var child : directory.children()) {
-            session.println(child.key() + (child.dir() && session.flags().is("p") ? "/" : ""));
+            session.println(child.key() + (child.dir() && session.flags().isTrue("p") ? "/" : ""));
             printChildren(session, child);
         }
     }
 
-    private static void make(V2Session session) throws IOException, InterruptedException {
-        if (session.flags().is("in-order")) {
+    private static void createKey(V2Session session) throws IOException, InterruptedException {
+        if (session.flags().isTrue("in-order")) {
             var request = request("POST", key(session)).withForm(valueForm(session));
             call(session, request.withKind(Kind.ONCE)).print(session);
         } else {
@@ -179,11 +179,11 @@ final class KeyCommands {
 
     private static Map<String, String> valueForm(V2Session session) throws IOException {
         var form = new HashMap<>(ttlForm(session));
-        form.put("value", session.arguments().size() > 1 ? session.arguments().get(1) : input(session));
+        form.put("value", session.arguments().size() > 1 ? session.arguments().get(1) : readStdin(session));
         return form;
     }
 
-    private static String input(V2Session session) throws IOException {
+    private static String readStdin(V2Session session) throws IOException {
         var bytes = session.terminal().in().readNBytes(MAX_VALUE_BYTES + 1);
         if (bytes.length == 0) {
             throw ExitException.badArguments("value required");
@@ -197,7 +197,7 @@ final class KeyCommands {
     /// Reads the flags `PREFIX-value` and `PREFIX-index`.
     private static Map<String, String> conditions(V2Session session, String prefix) {
         var query = new HashMap<String, String>();
-        var value = session.flags().raw(prefix + "-value");
+        var value = session.flags().rawText(prefix + "-value");
         long index = session.flags().number(prefix + "-index");
         if (!value.isEmpty()) {
             query.put("prevValue", value);
@@ -211,7 +211,7 @@ final class KeyCommands {
     private static void remove(V2Session session) throws IOException, InterruptedException {
         var query = new HashMap<>(conditions(session, "with"));
         for (var flag : List.of("dir", "recursive")) {
-            if (session.flags().is(flag)) {
+            if (session.flags().isTrue(flag)) {
                 query.put(flag, "true");
             }
         }

@@ -120,9 +120,9 @@ final class RoleCommands {
         if (!V2Request.canonical(path).equals(path)) {
             throw new IOException("Not canonical path; please use `--path=" + V2Request.canonical(path) + "`");
         }
-        if (Stream.of("read", "write", "readwrite").filter(flags::is).count() != 1) {
+        if (Stream.of("read", "write", "readwrite").filter(flags::isTrue).count() != 1) {
             throw new IOException("Please specify exactly one of --read, --write or --readwrite");
         }
-        return new Paths(flags.is("write") ? null : List.of(path), flags.is("read") ? null : List.of(path));
+        return new Paths(flags.isTrue("write") ? null : List.of(path), flags.isTrue("read") ? null : List.of(path));
     }
 }

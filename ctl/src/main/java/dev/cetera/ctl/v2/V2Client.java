@@ -52,19 +52,19 @@ final class V2Client implements AutoCloseable {
         private final transient List<IOException> errors;
 
         UnavailableException(List<IOException> errors) {
-            super("client: etcd cluster is unavailable or misconfigured" + numbered("; ", errors));
+            super("client: etcd cluster is unavailable or misconfigured" + formatErrors("; ", errors));
             this.errors = List.copyOf(errors);
         }
 
         String details() {
-            return numbered("", errors);
+            return formatErrors("", errors);
         }
 
         boolean allConnectsFailed() {
             return errors.stream().allMatch(ConnectException.class::isInstance);
         }
 
-        private static String numbered(String prefix, List<IOException> errors) {
+        private static String formatErrors(String prefix, List<IOException> errors) {
             return IntStream.range(0, errors.size())
                     .mapToObj(i -> prefix + "error #" + i + ": " + errors.get(i).getMessage() + "\n")
                     .collect(Collectors.joining());

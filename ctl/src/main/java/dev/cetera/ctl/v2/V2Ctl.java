@@ -55,9 +55,9 @@ public final class V2Ctl {
 
     private void run(V2CommandLine<V2Session> line) throws Exception {
         var action = line.command().action();
-        if (line.flags().is(V2CommandLine.HELP.name())) {
+        if (line.flags().isTrue(V2CommandLine.HELP.name())) {
             terminal.out().print(V2Help.page(line.command()));
-        } else if (line.globals().is("version")) {
+        } else if (line.globals().isTrue("version")) {
             terminal.out().print("etcdctl version: " + Releases.DEFAULT.text() + "\nAPI version: 2\n");
         } else if (action == null) {
             help(line.command(), line.arguments());

@@ -126,7 +126,7 @@ final class V2Session implements AutoCloseable {
             return client;
         }
         var newClient = create();
-        if (!line.globals().is("no-sync")) {
+        if (!line.globals().isTrue("no-sync")) {
             debug("start to sync cluster using endpoints(" + String.join(",", newClient.endpoints()) + ")");
             sync(newClient);
             debug("got endpoints(" + String.join(",", newClient.endpoints()) + ") after sync");
@@ -210,7 +210,7 @@ final class V2Session implements AutoCloseable {
     }
 
     private boolean isDiscoveryInsecure() {
-        return line.globals().is("insecure-discovery")
+        return line.globals().isTrue("insecure-discovery")
                 || !variable("insecure-discovery").isEmpty();
     }
 
@@ -256,7 +256,7 @@ final class V2Session implements AutoCloseable {
     }
 
     private void debug(String text) {
-        if (line.globals().is("debug")) {
+        if (line.globals().isTrue("debug")) {
             terminal.err().println(text);
         }
     }

@@ -39,7 +39,7 @@ final class WatchCommands {
     private WatchCommands(V2Session session, String key) throws IOException, InterruptedException {
         client = session.client();
         request = KeyCommands.request("GET", key).withKind(V2Request.Kind.WATCH);
-        recursive = session.flags().is("recursive");
+        recursive = session.flags().isTrue("recursive");
         long afterIndex = session.flags().number("after-index");
         waitIndex = afterIndex == 0 ? 0 : afterIndex + 1;
     }
@@ -73,7 +73,7 @@ final class WatchCommands {
                 }
                 event.print(session);
                 session.flush();
-                if (!session.flags().is("forever")) {
+                if (!session.flags().isTrue("forever")) {
                     return true;
                 }
             }

@@ -133,7 +133,7 @@ public final class ModelCluster {
 
     private FakeDisk backend(long revision, long compactRevision) throws IOException {
         var disk = new FakeDisk(1);
-        try (var bolt = Bolt.openCount(disk, DB, BoltOptions.DEFAULTS);
+        try (var bolt = Bolt.open(disk, DB, BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             var rows = tx.createBucket(Bucket.KEY.bytes());
             for (long current = 2; current <= revision; current++) {

@@ -172,7 +172,7 @@ final class ReplayTest {
     void restoreClearsTheAlarmsOfTheSnapshot() throws IOException {
         txn("a=1");
         var snapshot = snapshot().path();
-        try (var bolt = Bolt.openCount(disk, snapshot, BoltOptions.DEFAULTS);
+        try (var bolt = Bolt.open(disk, snapshot, BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             tx.createBucket(Bucket.ALARM.bytes()).put(new byte[] {8, 1, 16, 1}, new byte[0]);
             tx.commit();
@@ -201,7 +201,7 @@ final class ReplayTest {
     }
 
     @Test
-    void aTimeSelectsTheLastRevisionReceivedByThen() throws IOException {
+    void restoreToTimeSelectsLastRevisionReceivedByThen() throws IOException {
         txn("a=1");
         txn("a=2");
         var _ = snapshot();

@@ -84,7 +84,7 @@ class ConnectionDiagnosisTest {
     }
 
     @Test
-    void aStartingMemberIsRecognized() throws Exception {
+    void emptyReplyIsDiagnosedAsAStartingMember() throws Exception {
         assertThat(diagnoseServerReplying(new byte[0], Target.TlsMode.FOR_HTTPS).orElseThrow())
                 .startsWith("the member is starting, or waits for a quorum; or the server is not a member");
     }

@@ -178,7 +178,7 @@ final class Round {
                         eventLog.faults(),
                         faultCluster.leaderMonitor().elections(),
                         matchingBackends,
-                        snapshots(faultCluster.cluster()));
+                        snapshotsSent(faultCluster.cluster()));
     }
 
     /// Gives the members small disks and fake clocks, each in about half of all rounds if the machine supports it.
@@ -342,7 +342,7 @@ final class Round {
         return Math.toIntExact(digests.size() - distinctIndexes);
     }
 
-    private int snapshots(Cluster cluster) {
+    private int snapshotsSent(Cluster cluster) {
         return cluster.members().stream()
                 .mapToInt(member -> network.snapshotsTo(member.name()))
                 .sum();

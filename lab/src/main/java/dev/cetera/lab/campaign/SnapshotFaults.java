@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Confined to the round's thread.
 final class SnapshotFaults {
     /// More than the entries that a member retains for slow followers plus its snapshot count.
-    private static final int ENTRIES = 5_000 + 1_500;
+    private static final int ENTRIES_TO_FORCE_SNAPSHOT = 5_000 + 1_500;
 
     private static final int IN_FLIGHT = 256;
     private static final long HEALTHY_SECONDS = 20;
@@ -66,7 +66,7 @@ final class SnapshotFaults {
             var throttled = Conditions.HEALTHY
                     .withRate(100_000 + faultCluster.random().nextInt(900_000))
                     .withSnapshotsAbortedAfter(1 + faultCluster.random().nextInt(150_000));
-            for (Member sender : faultCluster.cluster().others(receiver)) {
+            for (Member sender : faultCluster.cluster().membersExcept(receiver)) {
                 faultCluster.network().set(sender.name(), receiver.name(), throttled);
             }
             faultCluster.restartIfDown(receiver);
@@ -78,7 +78,7 @@ final class SnapshotFaults {
             faultCluster.sleepUpTo(300);
             followUp.inject(receiver);
         } finally {
-            for (Member sender : faultCluster.cluster().others(receiver)) {
+            for (Member sender : faultCluster.cluster().membersExcept(receiver)) {
                 faultCluster.network().set(sender.name(), receiver.name(), Conditions.HEALTHY);
             }
             faultCluster.networkLock().unlock();
@@ -124,7 +124,9 @@ final class SnapshotFaults {
         var kv = KVGrpc.newStub(rawConnection.channel()).withDeadlineAfter(FILL_SECONDS, TimeUnit.SECONDS);
         var permits = new Semaphore(IN_FLIGHT);
         var responses = new AtomicInteger();
-        for (int sent = 0; responses.get() < ENTRIES && sent < 2 * ENTRIES; sent++) {
+        for (int sent = 0;
+                responses.get() < ENTRIES_TO_FORCE_SNAPSHOT && sent < 2 * ENTRIES_TO_FORCE_SNAPSHOT;
+                sent++) {
             permits.acquire();
             kv.txn(request, new StreamObserver<>() {
                 @Override

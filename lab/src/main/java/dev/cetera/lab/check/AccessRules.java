@@ -54,7 +54,7 @@ public final class AccessRules {
     private sealed interface Fact {
         record Enabled() implements Fact {}
 
-        record Member(String user, String role) implements Fact {}
+        record HasRole(String user, String role) implements Fact {}
 
         record Granted(String role, Permission permission) implements Fact {}
 
@@ -91,11 +91,11 @@ public final class AccessRules {
         boolean holds(Interval interval) {
             return setters.stream()
                     .anyMatch(setter -> setter.endNanos() <= interval.startNanos()
-                            && noneIntervenes(clearers, setter, interval)
-                            && noneIntervenes(possibleClearers, setter, interval));
+                            && noneInBetween(clearers, setter, interval)
+                            && noneInBetween(possibleClearers, setter, interval));
         }
 
-        private static boolean noneIntervenes(List<Interval> others, Interval setter, Interval interval) {
+        private static boolean noneInBetween(List<Interval> others, Interval setter, Interval interval) {
             return others.stream()
                     .allMatch(other ->
                             other.endNanos() <= setter.startNanos() || other.startNanos() >= interval.endNanos());
@@ -158,7 +158,7 @@ public final class AccessRules {
                         .setters()
                         .add(intervalOf(operation));
             case AuthUserGrantRoleRequest grant ->
-                changes(new Fact.Member(grant.getUser(), grant.getRole()))
+                changes(new Fact.HasRole(grant.getUser(), grant.getRole()))
                         .setters()
                         .add(intervalOf(operation));
             case AuthRoleGrantPermissionRequest grant ->
@@ -176,11 +176,11 @@ public final class AccessRules {
         switch (operation.request()) {
             case AuthDisableRequest _ -> changes(new Fact.Enabled()).clearers().add(intervalOf(operation));
             case AuthUserRevokeRoleRequest revoke ->
-                revokeMatching(operation, new Fact.Member(revoke.getName(), revoke.getRole())::equals);
+                revokeMatching(operation, new Fact.HasRole(revoke.getName(), revoke.getRole())::equals);
             case AuthUserDeleteRequest delete ->
                 revokeMatching(operation, fact -> switch (fact) {
                     case Fact.Enabled(), Fact.Granted _ -> false;
-                    case Fact.Member candidate -> candidate.user().equals(delete.getName());
+                    case Fact.HasRole candidate -> candidate.user().equals(delete.getName());
                     case Fact.Password candidate -> candidate.user().equals(delete.getName());
                     case Fact.NoPassword candidate -> candidate.user().equals(delete.getName());
                 });
@@ -193,7 +193,7 @@ public final class AccessRules {
             case AuthRoleDeleteRequest delete ->
                 revokeMatching(operation, fact -> switch (fact) {
                     case Fact.Enabled(), Fact.Password _, Fact.NoPassword _ -> false;
-                    case Fact.Member candidate -> candidate.role().equals(delete.getRole());
+                    case Fact.HasRole candidate -> candidate.role().equals(delete.getRole());
                     case Fact.Granted candidate -> candidate.role().equals(delete.getRole());
                 });
             case AuthRoleRevokePermissionRequest revoke ->
@@ -273,20 +273,23 @@ public final class AccessRules {
     private void checkLogin(Operation operation, AuthenticateRequest login) {
         var password = changes(new Fact.Password(login.getName(), login.getPassword()));
         if (operation.outcome() instanceof Outcome.Succeeded && !password.mayHold(intervalOf(operation))) {
-            throw new Violation(NAME, Transcript.line(operation) + ": logged in with a wrong password", history);
+            throw new Violation(
+                    NAME, Transcript.formatOperation(operation) + ": logged in with a wrong password", history);
         }
         if (operation.outcome() instanceof Outcome.Rejected(var _, var text)
                 && (text.equals(Refusal.AUTH_FAILED.text()) || text.equals(Refusal.NO_PASSWORD_USER.text()))
                 && password.holds(intervalOf(operation))
                 && !changes(new Fact.NoPassword(login.getName())).mayHold(intervalOf(operation))) {
-            throw new Violation(NAME, Transcript.line(operation) + ": the correct password was rejected", history);
+            throw new Violation(
+                    NAME, Transcript.formatOperation(operation) + ": the correct password was rejected", history);
         }
     }
 
     private void checkRenewal(Operation operation) {
         if (operation.outcome() instanceof Outcome.Rejected(var _, var text)
                 && text.equals(Refusal.INVALID_TOKEN.text())) {
-            throw new Violation(NAME, Transcript.line(operation) + ": a renewal needs no valid token", history);
+            throw new Violation(
+                    NAME, Transcript.formatOperation(operation) + ": a renewal needs no valid token", history);
         }
     }
 
@@ -307,7 +310,8 @@ public final class AccessRules {
                 && !operation.user().isEmpty()
                 && login.isPresent()
                 && changes(new Fact.Enabled()).holds(new Interval(login.get().startNanos(), operation.endNanos()))) {
-            throw new Violation(NAME, Transcript.line(operation) + ": a root-only request succeeded", history);
+            throw new Violation(
+                    NAME, Transcript.formatOperation(operation) + ": a root-only request succeeded", history);
         }
     }
 
@@ -318,8 +322,8 @@ public final class AccessRules {
             if (!AuthModel.covers(ranges, requiredPermission.range())) {
                 throw new Violation(
                         NAME,
-                        Transcript.line(operation) + ": no permission to " + requiredPermission.access() + " "
-                                + requiredPermission.range(),
+                        Transcript.formatOperation(operation) + ": no permission to " + requiredPermission.access()
+                                + " " + requiredPermission.range(),
                         history);
             }
         }
@@ -332,7 +336,8 @@ public final class AccessRules {
             return AuthModel.covers(ranges, requiredPermission.range());
         });
         if (hadAllPermissions) {
-            throw new Violation(NAME, Transcript.line(operation) + ": denied despite all permissions", history);
+            throw new Violation(
+                    NAME, Transcript.formatOperation(operation) + ": denied despite all permissions", history);
         }
     }
 
@@ -343,7 +348,7 @@ public final class AccessRules {
             if (fact instanceof Fact.Granted(var role, var permission)
                     && AuthModel.grantsAccess(permission, access)
                     && inEffect.test(changes)
-                    && inEffect.test(facts.getOrDefault(new Fact.Member(user, role), new Changes()))) {
+                    && inEffect.test(facts.getOrDefault(new Fact.HasRole(user, role), new Changes()))) {
                 ranges.add(KeyRange.of(permission.getKey(), permission.getRangeEnd()));
             }
         });

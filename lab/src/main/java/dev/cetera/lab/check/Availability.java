@@ -31,7 +31,7 @@ public final class Availability {
             if (lacksOutcome(call)) {
                 throw new Violation(
                         NAME,
-                        "no fault was active, but there was no response to " + Transcript.line(call),
+                        "no fault was active, but there was no response to " + Transcript.formatOperation(call),
                         new History(List.of(call), List.of(), false, history.maxMembers()));
             }
         }

@@ -150,6 +150,8 @@ final class ExpectedWatchStream {
 
     Violation violation(String guarantee, String message) {
         return new Violation(
-                guarantee, "watch " + watch.number() + ", " + Transcript.line(watchStream()) + ": " + message, history);
+                guarantee,
+                "watch " + watch.number() + ", " + Transcript.formatOperation(watchStream()) + ": " + message,
+                history);
     }
 }

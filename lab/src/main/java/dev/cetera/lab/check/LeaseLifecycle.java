@@ -75,8 +75,8 @@ final class LeaseLifecycle {
     }
 
     void recordMissing(Operation operation) {
-        missingObservations.add(
-                new Observation(operation.startNanos(), operation.endNanos(), 0, Transcript.line(operation)));
+        missingObservations.add(new Observation(
+                operation.startNanos(), operation.endNanos(), 0, Transcript.formatOperation(operation)));
     }
 
     /// Records the revision at which the lease ended, according to the linearization.
@@ -87,8 +87,8 @@ final class LeaseLifecycle {
     }
 
     void recordAlive(Operation operation) {
-        aliveObservations.add(
-                new Observation(operation.startNanos(), operation.endNanos(), 0, Transcript.line(operation)));
+        aliveObservations.add(new Observation(
+                operation.startNanos(), operation.endNanos(), 0, Transcript.formatOperation(operation)));
     }
 
     void recordAlive(long timeNanos, String description) {
@@ -152,7 +152,7 @@ final class LeaseLifecycle {
                         && !mayBeRevoked(renewal, end)
                         && !mayTargetEarlierGrant(renewal, end, timeTolerance)) {
                     return new Failure(
-                            "it expired before its TTL: " + Transcript.line(renewal.operation()) + ", and "
+                            "it expired before its TTL: " + Transcript.formatOperation(renewal.operation()) + ", and "
                                     + end.description(),
                             end.revision());
                 }
@@ -211,8 +211,8 @@ final class LeaseLifecycle {
             for (var renewal : renewals) {
                 if (!regranted && renewal.startNanos() > end.latest()) {
                     return new Failure(
-                            "it was renewed after its end: " + Transcript.line(renewal.operation()) + ", and "
-                                    + end.description(),
+                            "it was renewed after its end: " + Transcript.formatOperation(renewal.operation())
+                                    + ", and " + end.description(),
                             end.revision());
                 }
             }
@@ -225,8 +225,8 @@ final class LeaseLifecycle {
             return null;
         }
         var observations = new ArrayList<>(aliveObservations);
-        renewals.forEach(renewal -> observations.add(
-                new Observation(renewal.startNanos(), renewal.endNanos(), 0, Transcript.line(renewal.operation()))));
+        renewals.forEach(renewal -> observations.add(new Observation(
+                renewal.startNanos(), renewal.endNanos(), 0, Transcript.formatOperation(renewal.operation()))));
         for (var observation : observations) {
             long deadline = latestExpiry(observation, timeTolerance);
             if (deadline != Long.MAX_VALUE && observation.earliest() > deadline + timeTolerance.overdueNanos()) {

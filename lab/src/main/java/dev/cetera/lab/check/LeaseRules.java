@@ -183,7 +183,7 @@ public final class LeaseRules {
         }
         for (var kv : linearization.keysAt(linearization.revision())) {
             if (kv.getLease() != 0 && isWatched(kv.getKey())) {
-                lifecycle(kv.getLease()).recordAlive(endNanos, Transcript.kv(kv) + " still exists at the end");
+                lifecycle(kv.getLease()).recordAlive(endNanos, Transcript.formatKv(kv) + " still exists at the end");
             }
         }
     }
@@ -239,7 +239,7 @@ public final class LeaseRules {
 
     private void require(boolean condition, Operation operation, String message) {
         if (!condition) {
-            throw violation(Transcript.line(operation) + ": " + message);
+            throw violation(Transcript.formatOperation(operation) + ": " + message);
         }
     }
 
@@ -284,7 +284,7 @@ public final class LeaseRules {
             }
             after = before;
         }
-        throw violation(Transcript.line(operation) + ": the lease never had exactly these keys");
+        throw violation(Transcript.formatOperation(operation) + ": the lease never had exactly these keys");
     }
 
     /// Returns the newest revision that can exist at the given time. The leader supplies the keys, and may be ahead

@@ -312,9 +312,9 @@ final class LinearizabilitySearch {
     private void recordMismatch(State state, Call call) {
         if (callIndex.linearizedCount() > maxLinearized) {
             maxLinearized = callIndex.linearizedCount();
-            deepestFailure = Transcript.line(call.operation()) + " is wrong at revision " + state.revision()
+            deepestFailure = Transcript.formatOperation(call.operation()) + " is wrong at revision " + state.revision()
                     + ": expected "
-                    + Transcript.outcome(state.apply(call.request()).outcome());
+                    + Transcript.formatOutcome(state.apply(call.request()).outcome());
         }
     }
 
@@ -370,11 +370,12 @@ final class LinearizabilitySearch {
             int write = callIndex.writeOf(nextRevision);
             deepestFailure = "after revision " + state.revision() + " "
                     + (write >= 0
-                            ? Transcript.line(callIndex.call(write).operation()) + " must be next"
+                            ? Transcript.formatOperation(callIndex.call(write).operation()) + " must be next"
                             : "no operation can have created revision " + nextRevision)
                     + (earliestPending == null
                             ? ""
-                            : "; the earliest pending call is " + Transcript.line(earliestPending.operation()));
+                            : "; the earliest pending call is "
+                                    + Transcript.formatOperation(earliestPending.operation()));
         }
     }
 

@@ -80,7 +80,7 @@ public final class RevisionAlgebra {
     // Individual responses
 
     private void checkResponse(Operation operation, Message response) {
-        var context = Transcript.line(operation);
+        var context = Transcript.formatOperation(operation);
         var header = Requests.header(response);
         checkHeader(operation.member(), header, context);
         headersByMember
@@ -94,7 +94,7 @@ public final class RevisionAlgebra {
             require(header.getRevision() >= 2, context, "a write cannot have revision 1");
             var otherWrite = writesByRevision.putIfAbsent(header.getRevision(), operation);
             if (otherWrite != null) {
-                throw violation(context, "another write has that revision: " + Transcript.line(otherWrite));
+                throw violation(context, "another write has that revision: " + Transcript.formatOperation(otherWrite));
             }
         }
         checkKeys(response, header.getRevision(), context);
@@ -157,7 +157,7 @@ public final class RevisionAlgebra {
             require(
                     isValueOmitted && withoutValue(previous).equals(withoutValue(kv)),
                     context,
-                    Transcript.kv(kv) + " was earlier returned as " + Transcript.kv(previous));
+                    Transcript.formatKv(kv) + " was earlier returned as " + Transcript.formatKv(previous));
         }
     }
 
@@ -169,8 +169,8 @@ public final class RevisionAlgebra {
                 && createRevision <= modRevision
                 && (kv.getVersion() == 1) == (createRevision == modRevision)
                 && kv.getVersion() - 1 <= modRevision - createRevision;
-        require(isConsistent, context, "inconsistent revisions and version: " + Transcript.kv(kv));
-        require(modRevision <= revision, context, "newer than the response's revision: " + Transcript.kv(kv));
+        require(isConsistent, context, "inconsistent revisions and version: " + Transcript.formatKv(kv));
+        require(modRevision <= revision, context, "newer than the response's revision: " + Transcript.formatKv(kv));
     }
 
     private static KeyValue withoutValue(KeyValue kv) {
@@ -180,7 +180,7 @@ public final class RevisionAlgebra {
     // Watches
 
     private void checkStream(Watch.WatchStream watchStream) {
-        var context = Transcript.line(watchStream);
+        var context = Transcript.formatOperation(watchStream);
         for (var timedResponse : watchStream.responses()) {
             var header = timedResponse.response().getHeader();
             checkHeader(watchStream.member(), header, context);

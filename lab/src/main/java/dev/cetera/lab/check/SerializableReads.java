@@ -41,7 +41,7 @@ final class SerializableReads {
         for (var operation : byRevision.getOrDefault(state.revision(), List.of())) {
             var mismatch = findMismatch(state, operation);
             if (mismatch != null) {
-                return Transcript.line(operation) + ": expected at that revision: " + mismatch;
+                return Transcript.formatOperation(operation) + ": expected at that revision: " + mismatch;
             }
         }
         return null;
@@ -60,6 +60,6 @@ final class SerializableReads {
         return step.outcome() instanceof Success(var expected)
                         && expected.equals(Requests.withRevisionOnlyHeader(response))
                 ? null
-                : Transcript.outcome(step.outcome());
+                : Transcript.formatOutcome(step.outcome());
     }
 }

@@ -145,12 +145,12 @@ public final class StrictSerializability {
     private void checkValidation(Operation operation) {
         var expected = RequestValidity.validate(operation.request());
         if (operation.outcome() instanceof Outcome.Succeeded && expected != null) {
-            throw violation(Transcript.line(operation) + ": must be rejected with " + expected.text());
+            throw violation(Transcript.formatOperation(operation) + ": must be rejected with " + expected.text());
         }
         if (operation.outcome() instanceof Outcome.Rejected error
                 && expected == null
                 && VALIDATION_ERRORS.contains(error.text())) {
-            throw violation(Transcript.line(operation) + ": a valid request failed validation");
+            throw violation(Transcript.formatOperation(operation) + ": a valid request failed validation");
         }
         if (operation.outcome() instanceof Outcome.Rejected error
                 && operation.request() instanceof RangeRequest range
@@ -180,7 +180,7 @@ public final class StrictSerializability {
             possible = range.getRevision() > 1;
         }
         if (!possible) {
-            throw violation(Transcript.line(operation) + ": the error's condition never held");
+            throw violation(Transcript.formatOperation(operation) + ": the error's condition never held");
         }
     }
 

@@ -39,20 +39,21 @@ public final class Transcript {
 
     public static String of(History history) {
         var text = new StringBuilder();
-        history.operations().forEach(operation -> text.append(line(operation)).append('\n'));
+        history.operations()
+                .forEach(operation -> text.append(formatOperation(operation)).append('\n'));
         for (var watch : history.watches()) {
             for (var watchStream : watch.streams()) {
                 text.append("watch ")
                         .append(watch.number())
                         .append(' ')
-                        .append(line(watchStream))
+                        .append(formatOperation(watchStream))
                         .append('\n');
                 watchStream
                         .responses()
                         .forEach(timedResponse -> text.append("    ")
-                                .append(millis(timedResponse.receivedNanos()))
+                                .append(formatMillis(timedResponse.receivedNanos()))
                                 .append(' ')
-                                .append(line(timedResponse.response()))
+                                .append(formatOperation(timedResponse.response()))
                                 .append('\n'));
                 text.append("    ").append(watchStream.end()).append('\n');
             }
@@ -62,44 +63,44 @@ public final class Transcript {
 
     // Operations
 
-    static String line(Operation operation) {
+    static String formatOperation(Operation operation) {
         return "#%d %s-%s client %d%s at %s: %s -> %s"
                 .formatted(
                         operation.number(),
-                        millis(operation.startNanos()),
-                        operation.endNanos() == Operation.NEVER ? "" : millis(operation.endNanos()),
+                        formatMillis(operation.startNanos()),
+                        operation.endNanos() == Operation.NEVER ? "" : formatMillis(operation.endNanos()),
                         operation.client(),
-                        user(operation.user()),
+                        formatUser(operation.user()),
                         operation.member(),
-                        request(operation.request()),
-                        outcome(operation.outcome()));
+                        formatRequest(operation.request()),
+                        formatOutcome(operation.outcome()));
     }
 
-    private static String user(String name) {
+    private static String formatUser(String name) {
         return name.equals(Operation.ROOT) ? "" : name.isEmpty() ? " (nobody)" : " (" + name + ")";
     }
 
-    private static String millis(long nanos) {
+    private static String formatMillis(long nanos) {
         return String.format(Locale.ROOT, "%.3fms", nanos / 1e6);
     }
 
-    private static String outcome(Outcome outcome) {
+    private static String formatOutcome(Outcome outcome) {
         return switch (outcome) {
-            case Outcome.Succeeded(var response) -> response(response);
+            case Outcome.Succeeded(var response) -> formatResponse(response);
             case Outcome.Rejected(var code, var text) -> "refused, " + code + ": " + text;
             case Outcome.Unknown(var reason) -> "unknown (" + reason + ")";
         };
     }
 
     /// Formats an outcome of the reference model.
-    static String outcome(dev.cetera.mvcc.Outcome<? extends Message> outcome) {
+    static String formatOutcome(dev.cetera.mvcc.Outcome<? extends Message> outcome) {
         return switch (outcome) {
-            case dev.cetera.mvcc.Outcome.Success(var response) -> response(response);
+            case dev.cetera.mvcc.Outcome.Success(var response) -> formatResponse(response);
             case dev.cetera.mvcc.Outcome.Refused(var reason) -> "refused: " + reason.text();
         };
     }
 
-    private static String request(Message request) {
+    private static String formatRequest(Message request) {
         return switch (request) {
             case PutRequest put ->
                 "put " + text(put.getKey()) + (put.getIgnoreValue() ? " --ignore-value" : " " + text(put.getValue()))
@@ -107,23 +108,25 @@ public final class Transcript {
                         + (put.getIgnoreLease() ? " --ignore-lease" : "")
                         + (put.getPrevKv() ? " --prev-kv" : "");
             case DeleteRangeRequest delete ->
-                "del " + range(delete.getKey(), delete.getRangeEnd()) + (delete.getPrevKv() ? " --prev-kv" : "");
-            case RangeRequest range -> range(range);
+                "del " + formatRange(delete.getKey(), delete.getRangeEnd()) + (delete.getPrevKv() ? " --prev-kv" : "");
+            case RangeRequest range -> formatRange(range);
             case TxnRequest txn ->
                 "txn if "
-                        + txn.getCompareList().stream().map(Transcript::compare).collect(joining(" && "))
-                        + " then " + ops(txn.getSuccessList()) + " else " + ops(txn.getFailureList());
+                        + txn.getCompareList().stream()
+                                .map(Transcript::formatCompare)
+                                .collect(joining(" && "))
+                        + " then " + formatOps(txn.getSuccessList()) + " else " + formatOps(txn.getFailureList());
             case CompactionRequest compaction -> "compact " + compaction.getRevision();
             case LeaseGrantRequest grant ->
                 "lease grant " + grant.getTTL() + "s --id=" + Long.toHexString(grant.getID());
             case LeaseRevokeRequest revoke -> "lease revoke " + Long.toHexString(revoke.getID());
             case LeaseKeepAliveRequest renewal -> "lease keep-alive " + Long.toHexString(renewal.getID());
-            default -> request.getDescriptorForType().getName() + "{" + raw(request) + "}";
+            default -> request.getDescriptorForType().getName() + "{" + formatProto(request) + "}";
         };
     }
 
-    private static String range(RangeRequest request) {
-        var text = new StringBuilder("get ").append(range(request.getKey(), request.getRangeEnd()));
+    private static String formatRange(RangeRequest request) {
+        var text = new StringBuilder("get ").append(formatRange(request.getKey(), request.getRangeEnd()));
         var otherFields = request.toBuilder()
                 .clearKey()
                 .clearRangeEnd()
@@ -136,17 +139,17 @@ public final class Transcript {
         if (request.getSerializable()) {
             text.append(" --consistency=s");
         }
-        var options = raw(otherFields);
+        var options = formatProto(otherFields);
         return options.isEmpty()
                 ? text.toString()
                 : text.append(" {").append(options).append('}').toString();
     }
 
-    private static String range(ByteString key, ByteString end) {
+    private static String formatRange(ByteString key, ByteString end) {
         return end.isEmpty() ? text(key) : "[" + text(key) + ", " + text(end) + ")";
     }
 
-    private static String compare(Compare compare) {
+    private static String formatCompare(Compare compare) {
         var operand = switch (compare.getTargetUnionCase()) {
             case VERSION -> Long.toString(compare.getVersion());
             case CREATE_REVISION -> Long.toString(compare.getCreateRevision());
@@ -155,37 +158,39 @@ public final class Transcript {
             case LEASE -> Long.toHexString(compare.getLease());
             case TARGETUNION_NOT_SET -> "0";
         };
-        return compare.getTarget() + "(" + range(compare.getKey(), compare.getRangeEnd()) + ") " + compare.getResult()
-                + " " + operand;
+        return compare.getTarget() + "(" + formatRange(compare.getKey(), compare.getRangeEnd()) + ") "
+                + compare.getResult() + " " + operand;
     }
 
-    private static String ops(List<RequestOp> ops) {
+    private static String formatOps(List<RequestOp> ops) {
         return ops.stream()
                 .map(op -> switch (op.getRequestCase()) {
-                    case REQUEST_RANGE -> request(op.getRequestRange());
-                    case REQUEST_PUT -> request(op.getRequestPut());
-                    case REQUEST_DELETE_RANGE -> request(op.getRequestDeleteRange());
-                    case REQUEST_TXN -> request(op.getRequestTxn());
+                    case REQUEST_RANGE -> formatRequest(op.getRequestRange());
+                    case REQUEST_PUT -> formatRequest(op.getRequestPut());
+                    case REQUEST_DELETE_RANGE -> formatRequest(op.getRequestDeleteRange());
+                    case REQUEST_TXN -> formatRequest(op.getRequestTxn());
                     case REQUEST_NOT_SET -> "nothing";
                 })
                 .collect(joining("; ", "{", "}"));
     }
 
-    private static String response(Message response) {
+    private static String formatResponse(Message response) {
         var header = Requests.header(response);
-        return (header.getRevision() == 0 ? "" : "rev " + header.getRevision() + ", ") + body(response);
+        return (header.getRevision() == 0 ? "" : "rev " + header.getRevision() + ", ") + formatBody(response);
     }
 
-    private static String body(Message response) {
+    private static String formatBody(Message response) {
         return switch (response) {
-            case PutResponse put -> put.hasPrevKv() ? "prev " + kv(put.getPrevKv()) : "OK";
-            case DeleteRangeResponse delete -> "deleted " + delete.getDeleted() + kvs(delete.getPrevKvsList());
+            case PutResponse put -> put.hasPrevKv() ? "prev " + formatKv(put.getPrevKv()) : "OK";
+            case DeleteRangeResponse delete -> "deleted " + delete.getDeleted() + formatKvs(delete.getPrevKvsList());
             case RangeResponse range ->
-                "count " + range.getCount() + kvs(range.getKvsList()) + (range.getMore() ? " and more" : "");
+                "count " + range.getCount() + formatKvs(range.getKvsList()) + (range.getMore() ? " and more" : "");
             case TxnResponse txn ->
                 (txn.getSucceeded() ? "then " : "else ")
-                        + txn.getResponsesList().stream().map(Transcript::op).collect(joining("; ", "{", "}"));
-            default -> response.getDescriptorForType().getName() + "{" + raw(withoutHeader(response)) + "}";
+                        + txn.getResponsesList().stream()
+                                .map(Transcript::formatOp)
+                                .collect(joining("; ", "{", "}"));
+            default -> response.getDescriptorForType().getName() + "{" + formatProto(withoutHeader(response)) + "}";
         };
     }
 
@@ -194,21 +199,21 @@ public final class Transcript {
         return field == null ? response : response.toBuilder().clearField(field).build();
     }
 
-    private static String op(ResponseOp op) {
+    private static String formatOp(ResponseOp op) {
         return switch (op.getResponseCase()) {
-            case RESPONSE_RANGE -> body(op.getResponseRange());
-            case RESPONSE_PUT -> body(op.getResponsePut());
-            case RESPONSE_DELETE_RANGE -> body(op.getResponseDeleteRange());
-            case RESPONSE_TXN -> body(op.getResponseTxn());
+            case RESPONSE_RANGE -> formatBody(op.getResponseRange());
+            case RESPONSE_PUT -> formatBody(op.getResponsePut());
+            case RESPONSE_DELETE_RANGE -> formatBody(op.getResponseDeleteRange());
+            case RESPONSE_TXN -> formatBody(op.getResponseTxn());
             case RESPONSE_NOT_SET -> "nothing";
         };
     }
 
-    private static String kvs(List<KeyValue> kvs) {
-        return kvs.isEmpty() ? "" : kvs.stream().map(Transcript::kv).collect(joining(", ", ": ", ""));
+    private static String formatKvs(List<KeyValue> kvs) {
+        return kvs.isEmpty() ? "" : kvs.stream().map(Transcript::formatKv).collect(joining(", ", ": ", ""));
     }
 
-    static String kv(KeyValue kv) {
+    static String formatKv(KeyValue kv) {
         return text(kv.getKey()) + "=" + text(kv.getValue()) + " (mod " + kv.getModRevision() + " create "
                 + kv.getCreateRevision() + " version " + kv.getVersion()
                 + (kv.getLease() == 0 ? "" : " lease " + Long.toHexString(kv.getLease())) + ")";
@@ -220,38 +225,41 @@ public final class Transcript {
         return bytes.size() <= MAX_VALUE_BYTES ? text : text + "...(" + bytes.size() + ")";
     }
 
-    private static String raw(Message message) {
+    private static String formatProto(Message message) {
         return message.toString().replace("\n", " ").strip();
     }
 
     // Watches
 
-    static String line(Watch.WatchStream watchStream) {
+    static String formatOperation(Watch.WatchStream watchStream) {
         return "%s at %s: %s"
-                .formatted(millis(watchStream.sentNanos()), watchStream.member(), request(watchStream.request()));
+                .formatted(
+                        formatMillis(watchStream.sentNanos()),
+                        watchStream.member(),
+                        formatRequest(watchStream.request()));
     }
 
-    private static String request(WatchCreateRequest request) {
-        return "watch " + range(request.getKey(), request.getRangeEnd()) + " --rev=" + request.getStartRevision()
+    private static String formatRequest(WatchCreateRequest request) {
+        return "watch " + formatRange(request.getKey(), request.getRangeEnd()) + " --rev=" + request.getStartRevision()
                 + (request.getPrevKv() ? " --prev-kv" : "")
                 + (request.getProgressNotify() ? " --progress-notify" : "")
                 + (request.getFiltersCount() == 0 ? "" : " " + request.getFiltersList())
                 + (request.getFragment() ? " --fragment" : "");
     }
 
-    static String line(WatchResponse response) {
+    static String formatOperation(WatchResponse response) {
         return "rev " + response.getHeader().getRevision()
                 + (response.getCreated() ? " created" : "")
                 + (response.getCanceled() ? " canceled " + response.getCancelReason() : "")
                 + (response.getCompactRevision() == 0 ? "" : " compacted " + response.getCompactRevision())
                 + (response.getFragment() ? " fragment" : "")
                 + response.getEventsList().stream()
-                        .map(event -> " " + event(event))
+                        .map(event -> " " + formatEvent(event))
                         .collect(joining());
     }
 
-    static String event(Event event) {
-        return event.getType() + " " + kv(event.getKv())
-                + (event.hasPrevKv() ? " before " + kv(event.getPrevKv()) : "");
+    static String formatEvent(Event event) {
+        return event.getType() + " " + formatKv(event.getKv())
+                + (event.hasPrevKv() ? " before " + formatKv(event.getPrevKv()) : "");
     }
 }

@@ -28,11 +28,11 @@ final class WatchBookmarkable {
                 long revision = event.getKv().getModRevision();
                 if (revision <= bookmark) {
                     throw expectedWatchStream.violation(
-                            NAME, Transcript.event(event) + " arrived after a response at revision " + bookmark);
+                            NAME, Transcript.formatEvent(event) + " arrived after a response at revision " + bookmark);
                 }
                 if (revision > headerRevision) {
                     throw expectedWatchStream.violation(
-                            NAME, Transcript.event(event) + " is newer than header revision " + headerRevision);
+                            NAME, Transcript.formatEvent(event) + " is newer than header revision " + headerRevision);
                 }
                 revisions += revision >= nextRevision ? 1 : 0;
                 nextRevision = Math.max(nextRevision, revision + 1);
@@ -66,7 +66,7 @@ final class WatchBookmarkable {
             if (!expected.isEmpty()) {
                 throw expectedWatchStream.violation(
                         NAME,
-                        "it reported revision " + bookmark + ", and " + Transcript.event(expected.getFirst())
+                        "it reported revision " + bookmark + ", and " + Transcript.formatEvent(expected.getFirst())
                                 + " had not arrived");
             }
         }

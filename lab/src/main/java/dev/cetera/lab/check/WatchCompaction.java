@@ -73,7 +73,7 @@ final class WatchCompaction {
                             .anyMatch(interval -> interval.from() <= operation.startNanos()
                                     && watchStream.sentNanos() <= interval.until())) {
                 throw expectedWatchStream.violation(
-                        NAME, "not canceled, though its start was compacted: " + Transcript.line(operation));
+                        NAME, "not canceled, though its start was compacted: " + Transcript.formatOperation(operation));
             }
         }
     }

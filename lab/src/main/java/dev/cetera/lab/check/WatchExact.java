@@ -14,7 +14,7 @@ final class WatchExact {
         for (var received : expectedWatchStream.receivedEvents()) {
             var event = expectedEvent(expectedWatchStream, received);
             if (event == null) {
-                throw expectedWatchStream.violation(NAME, Transcript.event(received.event()) + " never happened");
+                throw expectedWatchStream.violation(NAME, Transcript.formatEvent(received.event()) + " never happened");
             }
             if (received.timeNanos()
                     < expectedWatchStream
@@ -22,11 +22,11 @@ final class WatchExact {
                             .recordAt(received.revision())
                             .notBefore()) {
                 throw expectedWatchStream.violation(
-                        NAME, Transcript.event(received.event()) + " arrived before it can have happened");
+                        NAME, Transcript.formatEvent(received.event()) + " arrived before it can have happened");
             }
             var mismatch = checkPrevKv(expectedWatchStream, received, event);
             if (mismatch != null) {
-                throw expectedWatchStream.violation(NAME, Transcript.event(received.event()) + ": " + mismatch);
+                throw expectedWatchStream.violation(NAME, Transcript.formatEvent(received.event()) + ": " + mismatch);
             }
         }
     }
@@ -49,13 +49,14 @@ final class WatchExact {
                     || expectedWatchStream
                             .compactionsBy(received.timeNanos())
                             .anyMatch(compaction -> compaction.getRevision() >= received.revision());
-            return mayBeMissing ? null : "expected prev_kv " + Transcript.kv(expected.getPrevKv());
+            return mayBeMissing ? null : "expected prev_kv " + Transcript.formatKv(expected.getPrevKv());
         }
         if (!wantsPrevKv) {
             return "prev_kv was not requested";
         }
         return received.event().getPrevKv().equals(expected.getPrevKv())
                 ? null
-                : "expected prev_kv " + (expected.hasPrevKv() ? Transcript.kv(expected.getPrevKv()) : "to be absent");
+                : "expected prev_kv "
+                        + (expected.hasPrevKv() ? Transcript.formatKv(expected.getPrevKv()) : "to be absent");
     }
 }

@@ -9,13 +9,14 @@ final class WatchFiltered {
     static void check(ExpectedWatchStream expectedWatchStream) {
         for (var received : expectedWatchStream.receivedEvents()) {
             if (!expectedWatchStream.matches(received.event())) {
-                throw expectedWatchStream.violation(NAME, Transcript.event(received.event()) + " was not requested");
+                throw expectedWatchStream.violation(
+                        NAME, Transcript.formatEvent(received.event()) + " was not requested");
             }
             if (received.revision() < expectedWatchStream.startRevision()) {
                 throw expectedWatchStream.violation(
                         NAME,
-                        Transcript.event(received.event()) + " precedes revision " + expectedWatchStream.startRevision()
-                                + ", at which the watch starts");
+                        Transcript.formatEvent(received.event()) + " precedes revision "
+                                + expectedWatchStream.startRevision() + ", at which the watch starts");
             }
         }
     }

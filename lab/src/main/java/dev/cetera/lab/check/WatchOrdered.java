@@ -12,7 +12,8 @@ final class WatchOrdered {
             if (previous != null && isOutOfOrder(expectedWatchStream, previous, received)) {
                 throw expectedWatchStream.violation(
                         NAME,
-                        Transcript.event(received.event()) + " arrived after " + Transcript.event(previous.event()));
+                        Transcript.formatEvent(received.event()) + " arrived after "
+                                + Transcript.formatEvent(previous.event()));
             }
             previous = received;
         }

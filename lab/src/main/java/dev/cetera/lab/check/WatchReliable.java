@@ -45,7 +45,7 @@ final class WatchReliable {
                                 && revision <= createHeader.getRevision();
                 throw expectedWatchStream.violation(
                         precedesCreation ? RESUMABLE : NAME,
-                        Transcript.event(expected.getFirst()) + " was not delivered");
+                        Transcript.formatEvent(expected.getFirst()) + " was not delivered");
             }
         }
     }

@@ -22,7 +22,8 @@ final class WatchUnique {
         }
         for (var received : expectedWatchStream.receivedEvents()) {
             if (!delivered.add(eventId(received.event()))) {
-                throw expectedWatchStream.violation(NAME, Transcript.event(received.event()) + " was delivered twice");
+                throw expectedWatchStream.violation(
+                        NAME, Transcript.formatEvent(received.event()) + " was delivered twice");
             }
         }
     }

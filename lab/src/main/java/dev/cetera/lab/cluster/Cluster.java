@@ -142,7 +142,7 @@ public final class Cluster implements AutoCloseable {
         return members.stream().filter(Member::isAlive).toList();
     }
 
-    public List<Member> others(Member excluded) {
+    public List<Member> membersExcept(Member excluded) {
         return members.stream().filter(member -> member != excluded).toList();
     }
 

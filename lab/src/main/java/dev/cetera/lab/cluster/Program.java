@@ -70,8 +70,8 @@ public record Program(String name, List<String> command, Map<String, String> env
         String userOptions = Objects.requireNonNullElse(System.getenv("CETERA_JAVA_OPTS"), "");
         String testOptions = "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining"
                 + " -XX:+UseSerialGC -XX:Tier3InvocationThreshold=1000 -XX:Tier3MinInvocationThreshold=500";
-        return built().withEnvironment(
-                        Map.of("CETERA_JAVA_OPTS", testOptions + " -XX:-VerifySharedSpaces " + userOptions));
+        return localBuild()
+                .withEnvironment(Map.of("CETERA_JAVA_OPTS", testOptions + " -XX:-VerifySharedSpaces " + userOptions));
     }
 
     /// As [#named], for a test: `cetera` is [#underTest()], which never starts a build.
@@ -84,10 +84,10 @@ public record Program(String name, List<String> command, Map<String, String> env
     /// which can take a minute.
     public static Program underLoad() {
         trainAotOnce();
-        return built();
+        return localBuild();
     }
 
-    private static Program built() {
+    private static Program localBuild() {
         Program program = named(System.getProperty("cetera.server", "cetera"));
         // A nested build would overwrite the jars that this process is running from.
         return new Program(program.name(), program.command(), Map.of("CETERA_BUILD", "never")).withoutWarmUp();

@@ -108,7 +108,7 @@ public final class CompareCommand implements Callable<Integer> {
             long startNanos = System.nanoTime();
             cluster.start(Collections.nCopies(suite.members, program));
             double startSeconds = (System.nanoTime() - startNanos) / 1e9;
-            suite.measurement.take(new Run(program, cluster, startSeconds, scale, results));
+            suite.measurement.measure(new Run(program, cluster, startSeconds, scale, results));
         };
         switch (suite.security) {
             case PLAINTEXT -> serverOptions.withNewCluster(suite.members, measurement);

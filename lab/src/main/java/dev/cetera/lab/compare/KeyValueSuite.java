@@ -15,15 +15,15 @@ final class KeyValueSuite {
 
     private KeyValueSuite() {}
 
-    static void cold(Run run) throws IOException, InterruptedException {
+    static void measureCold(Run run) throws IOException, InterruptedException {
         try (var load = new GoLoad(run.cluster())) {
-            firstRequests(run, load);
+            measureFirstRequests(run, load);
         }
     }
 
-    static void coldAndWarm(Run run) throws IOException, InterruptedException {
+    static void measureColdAndWarm(Run run) throws IOException, InterruptedException {
         try (var load = new GoLoad(run.cluster())) {
-            firstRequests(run, load);
+            measureFirstRequests(run, load);
             load.run("put", CLIENTS, run.scaled(3 * FIRST_PUTS), 0);
             run.recordCost("memory after 200,000 puts on 100,000 keys, MB", run.residentMegabytes());
             long warmUp = (long) WARM_UP_MILLIS * run.cluster().members().size();
@@ -39,7 +39,7 @@ final class KeyValueSuite {
         }
     }
 
-    private static void firstRequests(Run run, GoLoad load) throws IOException, InterruptedException {
+    private static void measureFirstRequests(Run run, GoLoad load) throws IOException, InterruptedException {
         StartSuite.timeUntilServing(run);
         run.idle(StartSuite.SETTLE_MILLIS);
         run.recordCost("CPU to start, s", Run.cpuSeconds(run.cluster()));

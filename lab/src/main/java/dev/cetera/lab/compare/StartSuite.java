@@ -8,7 +8,7 @@ final class StartSuite {
     static final int SETTLE_MILLIS = 5_000;
 
     private static final int PUTS_PER_SECOND = 1_000;
-    private static final int FIRST_MILLIS = 5_000;
+    private static final int FIRST_LOAD_MILLIS = 5_000;
     private static final int BEFORE_RESTARTS_MILLIS = 15_000;
     private static final int IDLE_MILLIS = 120_000;
 
@@ -21,16 +21,16 @@ final class StartSuite {
         run.recordCost("time until a new cluster serves, s", run.startSeconds());
     }
 
-    static void idleMemory(Run run) throws IOException, InterruptedException {
+    static void measureIdleMemory(Run run) throws IOException, InterruptedException {
         run.idle(IDLE_MILLIS);
         run.recordCost("anonymous memory after two idle minutes, MB", run.unreclaimableMegabytes());
     }
 
-    static void restarts(Run run) throws IOException, InterruptedException {
+    static void measureRestarts(Run run) throws IOException, InterruptedException {
         var members = run.cluster().members();
         try (var load = new GoLoad(run.cluster())) {
             run.idle(SETTLE_MILLIS);
-            var first = load.run("steady", PUTS_PER_SECOND, run.scaled(FIRST_MILLIS));
+            var first = load.run("steady", PUTS_PER_SECOND, run.scaled(FIRST_LOAD_MILLIS));
             run.recordCost("first 5 s of 1,000 puts a second, p99 in ms", first.p99Millis());
             if (!run.isEtcd()) {
                 load.run("steady", PUTS_PER_SECOND, run.scaled(BEFORE_RESTARTS_MILLIS));

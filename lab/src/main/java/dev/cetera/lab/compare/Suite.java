@@ -8,15 +8,15 @@ import java.util.Locale;
 /// A kind of cluster and the measurements that are taken on it.
 enum Suite {
     STEADY("3 members", 3, Security.PLAINTEXT, SteadySuite::measure),
-    ONE("1 member", 1, Security.PLAINTEXT, KeyValueSuite::coldAndWarm),
-    THREE("3 members", 3, Security.PLAINTEXT, KeyValueSuite::coldAndWarm),
-    ONE_COLD("1 member", 1, Security.PLAINTEXT, KeyValueSuite::cold),
-    THREE_COLD("3 members", 3, Security.PLAINTEXT, KeyValueSuite::cold),
-    RESTARTS("3 members", 3, Security.PLAINTEXT, StartSuite::restarts),
+    ONE("1 member", 1, Security.PLAINTEXT, KeyValueSuite::measureColdAndWarm),
+    THREE("3 members", 3, Security.PLAINTEXT, KeyValueSuite::measureColdAndWarm),
+    ONE_COLD("1 member", 1, Security.PLAINTEXT, KeyValueSuite::measureCold),
+    THREE_COLD("3 members", 3, Security.PLAINTEXT, KeyValueSuite::measureCold),
+    RESTARTS("3 members", 3, Security.PLAINTEXT, StartSuite::measureRestarts),
     START_TLS("3 members, TLS", 3, Security.MUTUAL_TLS, StartSuite::timeUntilServing),
-    IDLE("1 member", 1, Security.PLAINTEXT, StartSuite::idleMemory),
-    ONE_TLS("1 member, TLS", 1, Security.MUTUAL_TLS, KeyValueSuite::cold),
-    THREE_TLS("3 members, TLS", 3, Security.MUTUAL_TLS, KeyValueSuite::cold),
+    IDLE("1 member", 1, Security.PLAINTEXT, StartSuite::measureIdleMemory),
+    ONE_TLS("1 member, TLS", 1, Security.MUTUAL_TLS, KeyValueSuite::measureCold),
+    THREE_TLS("3 members, TLS", 3, Security.MUTUAL_TLS, KeyValueSuite::measureCold),
     NODES("Kubernetes traffic, TLS", 1, Security.MUTUAL_TLS, NodesSuite::measure),
     APISERVER("kube-apiserver, TLS", 1, Security.MUTUAL_TLS, ApiServerSuite::measure),
     CLI("Command line", 1, Security.PLAINTEXT, CommandLineSuite::measure),
@@ -28,7 +28,7 @@ enum Suite {
     }
 
     interface Measurement {
-        void take(Run run) throws IOException, InterruptedException;
+        void measure(Run run) throws IOException, InterruptedException;
     }
 
     final String title;

@@ -67,8 +67,9 @@ final class AdminRequests {
     }
 
     Request next() {
-        return switch (values.below(16)) {
-            case 0, 1 -> values.percent(10) ? Request.empty("MemberAdd") : memberAdd(url(), values.percent(50));
+        return switch (values.nextInt(16)) {
+            case 0, 1 ->
+                values.percentChance(10) ? Request.empty("MemberAdd") : memberAdd(url(), values.percentChance(50));
             case 2 -> memberRemove(member());
             case 3 -> memberPromote(member());
             case 4, 5 -> memberUpdate();
@@ -76,7 +77,7 @@ final class AdminRequests {
                 new Request(
                         "MemberList",
                         MemberListRequest.newBuilder()
-                                .setLinearizable(values.percent(50))
+                                .setLinearizable(values.percentChance(50))
                                 .build());
             case 7 -> moveLeader(member());
             case 8, 9 ->
@@ -85,14 +86,14 @@ final class AdminRequests {
                         HashKVRequest.newBuilder()
                                 .setRevision(values.revision())
                                 .build());
-            case 10 -> alarm(AlarmAction.GET, AlarmType.forNumber(values.below(3)), member());
+            case 10 -> alarm(AlarmAction.GET, AlarmType.forNumber(values.nextInt(3)), member());
             case 11 ->
-                values.percent(25)
+                values.percentChance(25)
                         ? alarm(AlarmAction.ACTIVATE, AlarmType.NONE, member())
-                        : alarm(AlarmAction.DEACTIVATE, AlarmType.forNumber(values.below(3)), member());
+                        : alarm(AlarmAction.DEACTIVATE, AlarmType.forNumber(values.nextInt(3)), member());
             case 12 ->
                 downgrade(
-                        values.percent(75) ? DowngradeAction.VALIDATE : DowngradeAction.CANCEL,
+                        values.percentChance(75) ? DowngradeAction.VALIDATE : DowngradeAction.CANCEL,
                         values.oneOf(List.of("3.4", "3.5", "3.6", "3.5.9", "3.6.0", "3.7", "4", "", "x")));
             default -> Request.empty(values.oneOf(List.of("Status", "Status", "Defragment", "Hash", "Snapshot")));
         };
@@ -100,22 +101,22 @@ final class AdminRequests {
 
     private Request memberUpdate() {
         int member = values.between(1, 4);
-        String url = values.percent(60) ? Placeholders.peerUrl(member) : url();
+        String url = values.percentChance(60) ? Placeholders.peerUrl(member) : url();
         return new Request(
                 "MemberUpdate",
                 MemberUpdateRequest.newBuilder()
-                        .setID(values.percent(80) ? member : member())
+                        .setID(values.percentChance(80) ? member : member())
                         .addPeerURLs(url)
                         .build());
     }
 
     private String url() {
-        return values.percent(25)
+        return values.percentChance(25)
                 ? values.oneOf(Placeholders.INVALID_URLS)
                 : Placeholders.peerUrl(values.between(1, 5));
     }
 
     private long member() {
-        return values.percent(25) ? values.oneOf(List.of(0L, 99L, -1L)) : values.between(1, 4);
+        return values.percentChance(25) ? values.oneOf(List.of(0L, 99L, -1L)) : values.between(1, 4);
     }
 }

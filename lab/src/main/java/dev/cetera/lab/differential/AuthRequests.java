@@ -53,11 +53,11 @@ final class AuthRequests {
             requests.add(addRole(role));
             requests.add(grantRole(USERS.get(i), role));
             requests.add(grant(role, Permission.Type.READWRITE_VALUE, Values.prefix("/app/")));
-            if (values.percent(60)) {
+            if (values.percentChance(60)) {
                 requests.add(grant(role, Permission.Type.READWRITE_VALUE, Values.prefix("/data/")));
             }
-            for (int remaining = values.percent(15) ? 16 : values.below(4); remaining > 0; remaining--) {
-                requests.add(grant(role, values.below(3), values.range()));
+            for (int remaining = values.percentChance(15) ? 16 : values.nextInt(4); remaining > 0; remaining--) {
+                requests.add(grant(role, values.nextInt(3), values.range()));
             }
         }
         requests.add(Request.empty("AuthEnable"));
@@ -65,7 +65,7 @@ final class AuthRequests {
     }
 
     Request next() {
-        return switch (values.below(22)) {
+        return switch (values.nextInt(22)) {
             case 0, 1 -> addUser();
             case 2, 3 -> changePassword();
             case 4 ->
@@ -112,10 +112,10 @@ final class AuthRequests {
             return addUser(name, values.oneOf(PASSWORDS));
         }
         var add = AuthUserAddRequest.newBuilder().setName(name).setPassword(password());
-        if (values.percent(30)) {
-            add.setOptions(UserAddOptions.newBuilder().setNoPassword(values.percent(60)));
+        if (values.percentChance(30)) {
+            add.setOptions(UserAddOptions.newBuilder().setNoPassword(values.percentChance(60)));
         }
-        if (values.percent(15)) {
+        if (values.percentChance(15)) {
             add.setHashedPassword(values.oneOf(HASHES));
         }
         return new Request("UserAdd", add.build());
@@ -125,8 +125,8 @@ final class AuthRequests {
         var change = AuthUserChangePasswordRequest.newBuilder().setName(user());
         if (change.getName().equals(Caller.ROOT)) {
             change.setPassword(values.oneOf(PASSWORDS));
-        } else if (values.percent(20)) {
-            change.setHashedPassword(values.oneOf(HASHES)).setPassword(values.percent(50) ? "" : password());
+        } else if (values.percentChance(20)) {
+            change.setHashedPassword(values.oneOf(HASHES)).setPassword(values.percentChance(50) ? "" : password());
         } else {
             change.setPassword(password());
         }
@@ -134,7 +134,7 @@ final class AuthRequests {
     }
 
     private Request grant() {
-        if (values.percent(4)) {
+        if (values.percentChance(4)) {
             return new Request(
                     "RoleGrantPermission",
                     AuthRoleGrantPermissionRequest.newBuilder().setName(role()).build());
@@ -168,7 +168,7 @@ final class AuthRequests {
     }
 
     private Values.Range range(int percentGranted) {
-        return !grantedRanges.isEmpty() && values.percent(percentGranted)
+        return !grantedRanges.isEmpty() && values.percentChance(percentGranted)
                 ? values.oneOf(grantedRanges)
                 : values.range();
     }
@@ -197,14 +197,15 @@ final class AuthRequests {
     }
 
     private String user() {
-        return values.oneOf(values.percent(55) ? USERS : List.of(Caller.ROOT, "carol", "carol", "\u00fc ser", ""));
+        return values.oneOf(
+                values.percentChance(55) ? USERS : List.of(Caller.ROOT, "carol", "carol", "\u00fc ser", ""));
     }
 
     private String role() {
-        return values.oneOf(values.percent(65) ? ROLES : List.of(Caller.ROOT, "r3", "r3", ""));
+        return values.oneOf(values.percentChance(65) ? ROLES : List.of(Caller.ROOT, "r3", "r3", ""));
     }
 
     private String password() {
-        return values.oneOf(values.percent(25) ? ODD_PASSWORDS : PASSWORDS);
+        return values.oneOf(values.percentChance(25) ? ODD_PASSWORDS : PASSWORDS);
     }
 }

@@ -32,33 +32,33 @@ final class CallGenerator {
         this.auth = new AuthRequests(values);
         this.leases = new LeaseRequests(values);
         this.admin = new AdminRequests(values);
-        this.usesAuth = values.percent(70);
-        this.usesAlarms = values.percent(50);
-        this.sharesTokens = values.percent(50);
-        this.smallQuota = usesAlarms && values.percent(50);
+        this.usesAuth = values.percentChance(70);
+        this.usesAlarms = values.percentChance(50);
+        this.sharesTokens = values.percentChance(50);
+        this.smallQuota = usesAlarms && values.percentChance(50);
         this.kv = new KvRequests(values, smallQuota);
     }
 
     /// Returns about `count` calls for a cluster that has a quorum.
     List<Call> next(int count) {
         var calls = new ArrayList<Call>();
-        if (usesAuth && !authEnabled && values.percent(70)) {
+        if (usesAuth && !authEnabled && values.percentChance(70)) {
             auth.setUp().forEach(request -> calls.add(asRoot(request)));
             authEnabled = true;
         }
         addRandom(calls, count);
-        if (usesAlarms && values.percent(35)) {
+        if (usesAlarms && values.percentChance(35)) {
             addAlarm(calls);
         }
         if (usesAlarms) {
             // A put above a small quota raises the alarm too.
             for (int member : topology.members()) {
-                if (values.percent(80)) {
+                if (values.percentChance(80)) {
                     calls.add(asRoot(AdminRequests.alarm(AlarmAction.DEACTIVATE, AlarmType.NOSPACE, member)));
                 }
             }
         }
-        if (authEnabled && values.percent(12)) {
+        if (authEnabled && values.percentChance(12)) {
             calls.add(asRoot(Request.empty("AuthDisable")));
             addRandom(calls, 5);
             authEnabled = false;
@@ -77,7 +77,7 @@ final class CallGenerator {
     }
 
     private void addAlarm(List<Call> calls) {
-        AlarmType type = values.percent(75) ? AlarmType.NOSPACE : AlarmType.CORRUPT;
+        AlarmType type = values.percentChance(75) ? AlarmType.NOSPACE : AlarmType.CORRUPT;
         int member = values.oneOf(topology.members());
         calls.add(asRoot(AdminRequests.alarm(AlarmAction.ACTIVATE, type, member)));
         addRandom(calls, 20);
@@ -88,7 +88,7 @@ final class CallGenerator {
 
     private void addRandom(List<Call> calls, int count) {
         for (int i = 0; i < count; i++) {
-            int choice = values.below(100);
+            int choice = values.nextInt(100);
             Request request;
             if (choice < 58) {
                 request = kv.next();
@@ -105,24 +105,26 @@ final class CallGenerator {
     /// Picks the member that receives a request. Reads favor Cetera members, because a read on a Go member does not
     /// exercise Cetera.
     private int pickMember(Request request) {
-        List<Integer> members = values.percent(25) ? topology.running() : topology.runningVoters();
+        List<Integer> members = values.percentChance(25) ? topology.running() : topology.runningVoters();
         List<Integer> ceteraMembers = members.stream()
                 .filter(member -> topology.server(member).isCetera())
                 .toList();
         boolean atCetera =
-                !ceteraMembers.isEmpty() && values.percent(request.rpc().isReadOnly() ? 80 : 25);
+                !ceteraMembers.isEmpty() && values.percentChance(request.rpc().isReadOnly() ? 80 : 25);
         return values.oneOf(atCetera ? ceteraMembers : members);
     }
 
     private Caller caller(int member, int percentRoot) {
-        if (values.percent(2)) {
+        if (values.percentChance(2)) {
             return new Caller.Forged(values.oneOf(FORGED_TOKENS));
         }
-        if (values.percent(authEnabled ? 4 : 85)) {
+        if (values.percentChance(authEnabled ? 4 : 85)) {
             return new Caller.Anonymous();
         }
         List<Integer> voters = topology.runningVoters();
-        int issuer = !voters.contains(member) || (sharesTokens && values.percent(50)) ? values.oneOf(voters) : member;
-        return new Caller.User(values.percent(percentRoot) ? Caller.ROOT : values.oneOf(AuthRequests.USERS), issuer);
+        int issuer =
+                !voters.contains(member) || (sharesTokens && values.percentChance(50)) ? values.oneOf(voters) : member;
+        return new Caller.User(
+                values.percentChance(percentRoot) ? Caller.ROOT : values.oneOf(AuthRequests.USERS), issuer);
     }
 }

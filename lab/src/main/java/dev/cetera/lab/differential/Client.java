@@ -41,7 +41,7 @@ final class Client implements AutoCloseable {
 
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-    private static final Request BARRIER = new Request(
+    private static final Request BARRIER_READ = new Request(
             "Range", RangeRequest.newBuilder().setKey(Values.bytes("barrier")).build());
 
     private static final Pattern APPLIED_INDEX = Pattern.compile("(?m)^etcd_server_proposals_applied_total (\\S+)$");
@@ -190,7 +190,7 @@ final class Client implements AutoCloseable {
             processes.await("learner", () -> appliedIndex(member) >= target ? null : "m" + member + " lags");
         } else {
             // A linearizable read waits for the entries before it checks permissions, so it needs no token.
-            var _ = send(member, null, BARRIER);
+            var _ = send(member, null, BARRIER_READ);
         }
         caughtUpMembers.add(member);
     }

@@ -49,58 +49,58 @@ final class HistoryGenerator {
     /// Picks the initial release. A quarter of the histories start older and reach the target release by an upgrade
     /// or a restore.
     private Release pickInitialRelease() {
-        if (release.equals(Release.V3_3) || values.percent(75)) {
+        if (release.equals(Release.V3_3) || values.percentChance(75)) {
             return release;
         }
-        return values.percent(70) ? release.previous() : new Release(values.between(3, release.minor() - 1));
+        return values.percentChance(70) ? release.previous() : new Release(values.between(3, release.minor() - 1));
     }
 
     private Script generate() {
         // etcd 3.3.15 retries a request with an outdated JWT forever.
-        if (initialRelease.isAtLeast(Release.V3_4) && values.percent(20)) {
+        if (initialRelease.isAtLeast(Release.V3_4) && values.percentChance(20)) {
             options.add(Option.JWT);
         }
         if (calls.needsSmallQuota()) {
             options.add(Option.SMALL_QUOTA);
         }
-        if (values.percent(40)) {
+        if (values.percentChance(40)) {
             options.add(Option.FREQUENT_SNAPSHOTS);
         }
         bootstrap();
-        if (initialRelease.next().equals(release) && values.percent(65)) {
+        if (initialRelease.next().equals(release) && values.percentChance(65)) {
             upgrade();
         } else if (initialRelease.isBefore(release)) {
             restore(release);
         }
         for (int i = values.between(1, 3); i > 0; i--) {
-            scenario();
+            addRandomScenario();
         }
         return new Script(initialRelease, initialMembers, options, steps);
     }
 
     private void bootstrap() {
-        if (initialMembers == 2 || !initialRelease.equals(release) || values.percent(50)) {
+        if (initialMembers == 2 || !initialRelease.equals(release) || values.percentChance(50)) {
             add(new Launch(Mode.START, mixedServers(initialMembers, initialRelease)));
             addCalls();
             return;
         }
         // The third initial member starts late or never, so the cluster version is provisional.
-        boolean allGo = values.percent(55);
+        boolean allGo = values.percentChance(55);
         add(new Launch(Mode.START, allGo ? Map.of(1, goServer(), 2, goServer()) : mixedServers(2, initialRelease)));
         addCalls();
-        if (values.percent(45)) {
+        if (values.percentChance(45)) {
             replaceProgram();
         }
-        if (values.percent(70)) {
+        if (values.percentChance(70)) {
             start(3, allGo ? Server.CETERA : anyServer());
             addCalls();
-        } else if (values.percent(50) && add(new Operation(Action.REMOVE, 3, randomVoter()))) {
+        } else if (values.percentChance(50) && add(new Operation(Action.REMOVE, 3, randomVoter()))) {
             join();
         }
     }
 
-    private void scenario() {
-        switch (values.below(16)) {
+    private void addRandomScenario() {
+        switch (values.nextInt(16)) {
             case 0, 1, 2, 3 -> replaceProgram();
             case 4, 5, 6 -> join();
             case 7 -> remove();
@@ -124,12 +124,12 @@ final class HistoryGenerator {
 
     private void replaceProgram() {
         int member = values.oneOf(topology.running());
-        Server next = values.percent(85) ? otherImplementation(member) : topology.server(member);
+        Server next = values.percentChance(85) ? otherImplementation(member) : topology.server(member);
         stop(member);
-        if (values.percent(30)) {
-            add(new Operation(values.percent(50) ? Action.DEFRAG : Action.INSPECT, member));
+        if (values.percentChance(30)) {
+            add(new Operation(values.percentChance(50) ? Action.DEFRAG : Action.INSPECT, member));
         }
-        if (values.percent(50)) {
+        if (values.percentChance(50)) {
             addCalls();
         }
         restart(member, next);
@@ -141,18 +141,18 @@ final class HistoryGenerator {
         while (member <= Topology.MAX_MEMBERS && !topology.isUnused(member)) {
             member++;
         }
-        boolean learner = values.percent(60) && add(new Operation(Action.ADD_LEARNER, member, randomVoter()));
+        boolean learner = values.percentChance(60) && add(new Operation(Action.ADD_LEARNER, member, randomVoter()));
         if (!learner && !add(new Operation(Action.ADD_VOTER, member, randomVoter()))) {
             return;
         }
         // A repeated request within the same second yields the same member ID.
-        add(calls.asRoot(AdminRequests.memberAdd(Placeholders.peerUrl(member), values.percent(25) == learner)));
-        if (values.percent(35)) {
+        add(calls.asRoot(AdminRequests.memberAdd(Placeholders.peerUrl(member), values.percentChance(25) == learner)));
+        if (values.percentChance(35)) {
             replaceProgram();
         }
         start(member, anyServer());
         addCalls();
-        if (values.percent(70) && add(new Operation(Action.PROMOTE, member, randomVoter()))) {
+        if (values.percentChance(70) && add(new Operation(Action.PROMOTE, member, randomVoter()))) {
             addCalls();
         }
     }
@@ -183,7 +183,7 @@ final class HistoryGenerator {
 
     private void restore(Release target) {
         int source = randomVoter();
-        if (values.percent(25) && topology.allows(new Operation(Action.BACKUP, source))) {
+        if (values.percentChance(25) && topology.allows(new Operation(Action.BACKUP, source))) {
             add(new Operation(Action.STOP, source));
             add(new Operation(Action.COPY_BACKEND, source));
         } else if (add(new Operation(Action.BACKUP, source))) {
@@ -245,7 +245,7 @@ final class HistoryGenerator {
     /// Adds calls, half of the time after a leader change.
     private void addCalls() {
         if (topology.hasQuorum()) {
-            if (values.percent(50)) {
+            if (values.percentChance(50)) {
                 add(new Operation(Action.LEAD, randomVoter()));
             }
             calls.next(values.between(25, 90)).forEach(this::add);
@@ -253,7 +253,7 @@ final class HistoryGenerator {
     }
 
     private void stop(int member) {
-        add(new Operation(values.percent(50) ? Action.STOP : Action.KILL, member));
+        add(new Operation(values.percentChance(50) ? Action.STOP : Action.KILL, member));
     }
 
     private void restart(int member, Server preferred) {
@@ -278,9 +278,9 @@ final class HistoryGenerator {
     /// Returns programs for members 1 to `count`, with at least one Cetera and one Go member.
     private Map<Integer, Server> mixedServers(int count, Release goRelease) {
         var servers = new TreeMap<Integer, Server>();
-        int cetera = values.below(count);
+        int cetera = values.nextInt(count);
         for (int i = 0; i < count; i++) {
-            boolean isCetera = i == 0 || (i > 1 && values.percent(25));
+            boolean isCetera = i == 0 || (i > 1 && values.percentChance(25));
             servers.put((cetera + i) % count + 1, isCetera ? Server.CETERA : new Server(goRelease));
         }
         return servers;
@@ -295,7 +295,7 @@ final class HistoryGenerator {
     }
 
     private Server anyServer() {
-        return values.percent(50) ? Server.CETERA : goServer();
+        return values.percentChance(50) ? Server.CETERA : goServer();
     }
 
     private Server otherImplementation(int member) {

@@ -140,7 +140,7 @@ enum KnownDifference {
 
     UNCHECKED_TXN_PARTS(
             "Nested transactions, and `prev_kv` and `lease` of a put in a transaction",
-            new Harmful(s -> s.spans(V3_5) && hasUncheckedParts(s), Errors.DENIED),
+            new Harmful(s -> s.straddlesRelease(V3_5) && hasUncheckedParts(s), Errors.DENIED),
             new Rejected(s -> s.hasMemberBefore(V3_5) && hasUncheckedParts(s), Errors.DENIED)),
 
     OPEN_CALLS(
@@ -201,7 +201,7 @@ enum KnownDifference {
     EMPTY_PERMISSION(
             "Permission that covers no key",
             new Harmful(
-                    s -> s.spans(V3_5) && s.has(Permission.class, KnownDifference::coversNoKey),
+                    s -> s.straddlesRelease(V3_5) && s.has(Permission.class, KnownDifference::coversNoKey),
                     "invalid auth management"),
             new Rejected(
                     s -> s.hasMemberBefore(V3_5) && s.has(Permission.class, KnownDifference::coversNoKey),
@@ -318,12 +318,12 @@ enum KnownDifference {
 
     LONG_PASSWORD(
             "Password over 72 bytes, with Go members",
-            new Harmful(s -> s.spans(V3_5) && s.newPassword().length() > 72, "password length exceeds"),
+            new Harmful(s -> s.straddlesRelease(V3_5) && s.newPassword().length() > 72, "password length exceeds"),
             new Rejected(s -> s.hasMemberBefore(V3_5) && s.newPassword().length() > 72, "password length exceeds")),
 
     PASSWORD_DURING_UPGRADE(
             "Password that is set at a 3.5 member beside 3.4 members",
-            new Skipped(s -> s.spans(V3_5) && s.setsPassword())),
+            new Skipped(s -> s.straddlesRelease(V3_5) && s.setsPassword())),
     HASHED_BY_CETERA(
             "Passwords in the raft log",
             new Skipped(
@@ -352,7 +352,7 @@ enum KnownDifference {
                     && s.has(AuthUserAddRequest.class, add -> add.getOptions().getNoPassword()))),
     TOKEN_DURING_UPGRADE(
             "Simple token of another member, while 3.4 and 3.5 members run together",
-            new Skipped(s -> s.spans(V3_5)
+            new Skipped(s -> s.straddlesRelease(V3_5)
                     && !s.options().contains(Script.Option.JWT)
                     && s.call().caller() instanceof Caller.User user
                     && user.issuer() != s.call().member())),

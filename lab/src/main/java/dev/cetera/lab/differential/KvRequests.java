@@ -29,9 +29,9 @@ final class KvRequests {
     }
 
     Request next() {
-        int choice = values.below(100);
+        int choice = values.nextInt(100);
         if (choice < 28) {
-            return new Request("Put", values.percent(3) ? largePut() : put());
+            return new Request("Put", values.percentChance(3) ? largePut() : put());
         } else if (choice < 44) {
             return new Request("Range", range());
         } else if (choice < 48) {
@@ -39,7 +39,7 @@ final class KvRequests {
         } else if (choice < 55) {
             return new Request("DeleteRange", delete());
         } else if (choice < 88) {
-            return new Request("Txn", values.percent(1) ? longTxn() : txn(1));
+            return new Request("Txn", values.percentChance(1) ? longTxn() : txn(1));
         } else if (choice < 96) {
             return new Request("Watch", watch());
         }
@@ -47,18 +47,18 @@ final class KvRequests {
                 "Compact",
                 CompactionRequest.newBuilder()
                         .setRevision(values.revision())
-                        .setPhysical(values.percent(50))
+                        .setPhysical(values.percentChance(50))
                         .build());
     }
 
     private PutRequest put() {
         values.countWrite();
-        var put = PutRequest.newBuilder().setKey(values.key()).setPrevKv(values.percent(30));
-        put.setIgnoreValue(values.percent(8)).setIgnoreLease(values.percent(8));
-        if (!put.getIgnoreValue() || values.percent(15)) {
+        var put = PutRequest.newBuilder().setKey(values.key()).setPrevKv(values.percentChance(30));
+        put.setIgnoreValue(values.percentChance(8)).setIgnoreLease(values.percentChance(8));
+        if (!put.getIgnoreValue() || values.percentChance(15)) {
             put.setValue(values.value());
         }
-        if (values.percent(put.getIgnoreLease() ? 10 : 25)) {
+        if (values.percentChance(put.getIgnoreLease() ? 10 : 25)) {
             put.setLease(values.leaseId());
         }
         return put.build();
@@ -66,7 +66,7 @@ final class KvRequests {
 
     /// Returns a put that exceeds the small quota, the request size limit, or gRPC's message limit as well.
     private PutRequest largePut() {
-        int length = smallQuota && values.percent(75) ? 1_550_000 : values.oneOf(List.of(1_600_000, 2_200_000));
+        int length = smallQuota && values.percentChance(75) ? 1_550_000 : values.oneOf(List.of(1_600_000, 2_200_000));
         ByteString value = Placeholders.largeValue(length);
         return PutRequest.newBuilder().setKey(values.key()).setValue(value).build();
     }
@@ -74,19 +74,19 @@ final class KvRequests {
     private RangeRequest range() {
         Values.Range keys = values.range();
         var range = RangeRequest.newBuilder().setKey(keys.key()).setRangeEnd(keys.end());
-        range.setSerializable(values.percent(25))
-                .setKeysOnly(values.percent(15))
-                .setCountOnly(values.percent(10));
-        if (values.percent(30)) {
+        range.setSerializable(values.percentChance(25))
+                .setKeysOnly(values.percentChance(15))
+                .setCountOnly(values.percentChance(10));
+        if (values.percentChance(30)) {
             range.setLimit(values.smallNumber());
         }
-        if (values.percent(20)) {
+        if (values.percentChance(20)) {
             range.setRevision(values.revision());
         }
-        if (values.percent(35)) {
+        if (values.percentChance(35)) {
             range.setSortOrderValue(values.enumNumber(3)).setSortTargetValue(values.enumNumber(5));
         }
-        if (values.percent(20)) {
+        if (values.percentChance(20)) {
             range.setMinModRevision(revisionFilter()).setMaxModRevision(revisionFilter());
             range.setMinCreateRevision(revisionFilter()).setMaxCreateRevision(revisionFilter());
         }
@@ -94,7 +94,7 @@ final class KvRequests {
     }
 
     private long revisionFilter() {
-        return values.percent(35) ? values.revision() : 0;
+        return values.percentChance(35) ? values.revision() : 0;
     }
 
     private DeleteRangeRequest delete() {
@@ -102,7 +102,7 @@ final class KvRequests {
         return DeleteRangeRequest.newBuilder()
                 .setKey(keys.key())
                 .setRangeEnd(keys.end())
-                .setPrevKv(values.percent(40))
+                .setPrevKv(values.percentChance(40))
                 .build();
     }
 
@@ -111,10 +111,10 @@ final class KvRequests {
         for (int i = values.oneOf(List.of(0, 0, 1, 1, 2)); i > 0; i--) {
             txn.addCompare(compare());
         }
-        for (int i = values.below(4); i > 0; i--) {
+        for (int i = values.nextInt(4); i > 0; i--) {
             txn.addSuccess(operation(depth));
         }
-        for (int i = txn.getCompareCount() > 0 || values.percent(15) ? values.below(3) : 0; i > 0; i--) {
+        for (int i = txn.getCompareCount() > 0 || values.percentChance(15) ? values.nextInt(3) : 0; i > 0; i--) {
             txn.addFailure(operation(depth));
         }
         return txn.build();
@@ -126,13 +126,13 @@ final class KvRequests {
                 .setRequestRange(RangeRequest.newBuilder().setKey(values.key()))
                 .build();
         return TxnRequest.newBuilder()
-                .addAllSuccess(Collections.nCopies(MAX_TXN_OPS + values.below(2), read))
+                .addAllSuccess(Collections.nCopies(MAX_TXN_OPS + values.nextInt(2), read))
                 .build();
     }
 
     private RequestOp operation(int depth) {
         var operation = RequestOp.newBuilder();
-        int choice = values.below(100);
+        int choice = values.nextInt(100);
         if (choice < 42) {
             operation.setRequestPut(put());
         } else if (choice < 68) {
@@ -146,16 +146,17 @@ final class KvRequests {
     }
 
     private Compare compare() {
-        Values.Range keys = values.percent(60) ? new Values.Range(values.key(), ByteString.EMPTY) : values.range();
+        Values.Range keys =
+                values.percentChance(60) ? new Values.Range(values.key(), ByteString.EMPTY) : values.range();
         var compare = Compare.newBuilder().setKey(keys.key()).setRangeEnd(keys.end());
         compare.setResultValue(values.enumNumber(4)).setTargetValue(values.enumNumber(5));
         // The operand sometimes belongs to another target, or is missing.
-        switch (values.percent(10) ? values.below(6) : compare.getTargetValue()) {
+        switch (values.percentChance(10) ? values.nextInt(6) : compare.getTargetValue()) {
             case Compare.CompareTarget.VERSION_VALUE -> compare.setVersion(values.smallNumber());
             case Compare.CompareTarget.CREATE_VALUE -> compare.setCreateRevision(values.revision());
             case Compare.CompareTarget.MOD_VALUE -> compare.setModRevision(values.revision());
             case Compare.CompareTarget.VALUE_VALUE -> compare.setValue(values.value());
-            case Compare.CompareTarget.LEASE_VALUE -> compare.setLease(values.percent(50) ? 0 : values.leaseId());
+            case Compare.CompareTarget.LEASE_VALUE -> compare.setLease(values.percentChance(50) ? 0 : values.leaseId());
             default -> compare.clearTargetUnion();
         }
         return compare.build();
@@ -164,14 +165,16 @@ final class KvRequests {
     private WatchRequest watch() {
         Values.Range keys = values.range();
         var create = WatchCreateRequest.newBuilder().setKey(keys.key()).setRangeEnd(keys.end());
-        create.setPrevKv(values.percent(40)).setFragment(values.percent(10)).setProgressNotify(values.percent(10));
-        if (values.percent(60)) {
+        create.setPrevKv(values.percentChance(40))
+                .setFragment(values.percentChance(10))
+                .setProgressNotify(values.percentChance(10));
+        if (values.percentChance(60)) {
             create.setStartRevision(values.revision());
         }
-        if (values.percent(20)) {
+        if (values.percentChance(20)) {
             create.setWatchId(values.smallNumber());
         }
-        while (values.percent(20)) {
+        while (values.percentChance(20)) {
             create.addFiltersValue(values.enumNumber(2));
         }
         return WatchRequest.newBuilder().setCreateRequest(create).build();

@@ -24,7 +24,7 @@ final class LeaseRequests {
     private static final List<Long> ODD_TTLS = List.of(0L, 1L, 3L, -1L, Long.MIN_VALUE, MAX_TTL, MAX_TTL + 1);
 
     private final Values values;
-    private int nameCount;
+    private int lockCount;
 
     /// The lease of the last Lock or Campaign.
     private long holderLease = 1;
@@ -34,13 +34,13 @@ final class LeaseRequests {
     }
 
     Request next() {
-        return switch (values.below(16)) {
+        return switch (values.nextInt(16)) {
             case 0, 1, 2, 3, 4 ->
                 new Request(
                         "LeaseGrant",
                         LeaseGrantRequest.newBuilder()
-                                .setID(values.percent(8) ? 0 : values.leaseId())
-                                .setTTL(values.percent(20) ? values.oneOf(ODD_TTLS) : 3600 + values.below(3))
+                                .setID(values.percentChance(8) ? 0 : values.leaseId())
+                                .setTTL(values.percentChance(20) ? values.oneOf(ODD_TTLS) : 3600 + values.nextInt(3))
                                 .build());
             case 5, 6 ->
                 new Request(
@@ -57,42 +57,42 @@ final class LeaseRequests {
                         "LeaseTimeToLive",
                         LeaseTimeToLiveRequest.newBuilder()
                                 .setID(values.leaseId())
-                                .setKeys(values.percent(70))
+                                .setKeys(values.percentChance(70))
                                 .build());
             case 10 -> Request.empty("LeaseLeases");
             case 11, 12 -> acquire();
-            default -> useLastName();
+            default -> requestOnLastLock();
         };
     }
 
     private Request acquire() {
-        nameCount++;
+        lockCount++;
         holderLease = values.between(1, 4);
-        if (values.percent(40)) {
+        if (values.percentChance(40)) {
             return new Request(
                     "Lock",
                     LockRequest.newBuilder()
-                            .setName(name())
+                            .setName(lockName())
                             .setLease(holderLease)
                             .build());
         }
         return new Request(
                 "Campaign",
                 CampaignRequest.newBuilder()
-                        .setName(name())
+                        .setName(lockName())
                         .setLease(holderLease)
                         .setValue(values.value())
                         .build());
     }
 
-    private Request useLastName() {
-        ByteString key = name().concat(Values.bytes("/" + holderLease));
+    private Request requestOnLastLock() {
+        ByteString key = lockName().concat(Values.bytes("/" + holderLease));
         var leader = LeaderKey.newBuilder()
-                .setName(name())
+                .setName(lockName())
                 .setKey(key)
                 .setLease(holderLease)
                 .setRev(values.revision());
-        return switch (values.below(6)) {
+        return switch (values.nextInt(6)) {
             case 0 ->
                 new Request("Unlock", UnlockRequest.newBuilder().setKey(key).build());
             case 1 ->
@@ -108,12 +108,12 @@ final class LeaseRequests {
             case 3 -> Request.empty(values.oneOf(List.of("Unlock", "Proclaim", "Resign")));
             default ->
                 new Request(
-                        values.percent(50) ? "Leader" : "Observe",
-                        LeaderRequest.newBuilder().setName(name()).build());
+                        values.percentChance(50) ? "Leader" : "Observe",
+                        LeaderRequest.newBuilder().setName(lockName()).build());
         };
     }
 
-    private ByteString name() {
-        return Values.bytes("/app/lock" + nameCount);
+    private ByteString lockName() {
+        return Values.bytes("/app/lock" + lockCount);
     }
 }

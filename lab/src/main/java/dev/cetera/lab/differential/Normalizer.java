@@ -35,8 +35,8 @@ final class Normalizer {
         return switch (message) {
             case ResponseHeader header ->
                 header.toBuilder()
-                        .setClusterId(presence(header.getClusterId()))
-                        .setRaftTerm(presence(header.getRaftTerm()))
+                        .setClusterId(oneIfNonZero(header.getClusterId()))
+                        .setRaftTerm(oneIfNonZero(header.getRaftTerm()))
                         .build();
             // A member knows the name of an unstarted initial member only until it recovers from a snapshot.
             case Member member
@@ -49,7 +49,7 @@ final class Normalizer {
             case StatusResponse status -> normalize(status);
             case LeaseGrantResponse grant
             when request instanceof LeaseGrantRequest grantRequest && grantRequest.getID() == 0 ->
-                grant.toBuilder().setID(presence(grant.getID())).build();
+                grant.toBuilder().setID(oneIfNonZero(grant.getID())).build();
             case LeaseTimeToLiveResponse lease ->
                 lease.toBuilder()
                         .setTTL(Math.min(lease.getTTL(), 1))
@@ -76,12 +76,12 @@ final class Normalizer {
     private static StatusResponse normalize(StatusResponse status) {
         return status.toBuilder()
                 .setVersion(status.getVersion().replaceFirst("\\.\\d+$", ""))
-                .setDbSize(presence(status.getDbSize()))
-                .setDbSizeInUse(presence(status.getDbSizeInUse()))
-                .setRaftIndex(presence(status.getRaftIndex()))
-                .setRaftAppliedIndex(presence(status.getRaftAppliedIndex()))
-                .setRaftTerm(presence(status.getRaftTerm()))
-                .setLeader(presence(status.getLeader()))
+                .setDbSize(oneIfNonZero(status.getDbSize()))
+                .setDbSizeInUse(oneIfNonZero(status.getDbSizeInUse()))
+                .setRaftIndex(oneIfNonZero(status.getRaftIndex()))
+                .setRaftAppliedIndex(oneIfNonZero(status.getRaftAppliedIndex()))
+                .setRaftTerm(oneIfNonZero(status.getRaftTerm()))
+                .setLeader(oneIfNonZero(status.getLeader()))
                 .clearErrors()
                 .addAllErrors(status.getErrorsList().stream()
                         .map(error -> error.replaceAll("memberID:\\s*\\d+|\\s", ""))
@@ -105,7 +105,7 @@ final class Normalizer {
                 .build();
     }
 
-    private static long presence(long value) {
+    private static long oneIfNonZero(long value) {
         return value == 0 ? 0 : 1;
     }
 

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class Replay {
     private static final int CALLS_BETWEEN_COMPARISONS = 60;
 
-    private static final Request MARKER = new Request(
+    private static final Request MARKER_PUT = new Request(
             "Put", PutRequest.newBuilder().setKey(Values.bytes("marker")).build());
 
     private final Topology topology;
@@ -124,7 +124,7 @@ final class Replay {
                     && topology.version().isBefore(Release.V3_5);
             for (Deployment cluster : List.of(mixed, reference)) {
                 if (writesMarker) {
-                    var _ = cluster.client().sendAsRoot(topology.leader(), MARKER);
+                    var _ = cluster.client().sendAsRoot(topology.leader(), MARKER_PUT);
                 }
                 topology.running().forEach(cluster.client()::catchUp);
             }

@@ -51,7 +51,7 @@ record Situation(
     }
 
     /// Returns whether some members run `release` or a later one while others run an earlier one.
-    boolean spans(Release release) {
+    boolean straddlesRelease(Release release) {
         return hasMemberBefore(release) && topology.referenceReleases().last().isAtLeast(release);
     }
 

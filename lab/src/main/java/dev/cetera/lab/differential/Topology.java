@@ -181,13 +181,14 @@ final class Topology {
         return switch (call.request()) {
             case MemberAddRequest add ->
                 add.getPeerURLsCount() == 0
-                        || add.getPeerURLsList().stream().anyMatch(url -> isTaken(url) || Placeholders.isInvalid(url))
+                        || add.getPeerURLsList().stream()
+                                .anyMatch(url -> isPeerUrlTaken(url) || Placeholders.isInvalid(url))
                         || (add.getIsLearner()
                                 && version.isAtLeast(Release.V3_4)
                                 && !learners().isEmpty());
             case MemberRemoveRequest remove -> !isMember(remove.getID());
             case MemberUpdateRequest update ->
-                !isMember(update.getID()) || (update.getPeerURLsCount() == 1 && isTaken(update.getPeerURLs(0)));
+                !isMember(update.getID()) || (update.getPeerURLsCount() == 1 && isPeerUrlTaken(update.getPeerURLs(0)));
             case MemberPromoteRequest promote ->
                 !isMember(promote.getID())
                         || !slot((int) promote.getID()).learner
@@ -379,7 +380,7 @@ final class Topology {
         return id > 0 && id <= MAX_MEMBERS && members.containsKey((int) id);
     }
 
-    private boolean isTaken(String url) {
+    private boolean isPeerUrlTaken(String url) {
         return members.keySet().stream().map(Placeholders::peerUrl).anyMatch(url::equals);
     }
 

@@ -36,11 +36,11 @@ final class Values {
         return new Range(bytes(prefix), bytes(prefix.substring(0, last) + (char) (prefix.charAt(last) + 1)));
     }
 
-    boolean percent(int chance) {
+    boolean percentChance(int chance) {
         return random.nextInt(100) < chance;
     }
 
-    int below(int bound) {
+    int nextInt(int bound) {
         return random.nextInt(bound);
     }
 
@@ -54,16 +54,16 @@ final class Values {
     }
 
     ByteString key() {
-        return bytes(oneOf(percent(8) ? ODD_KEYS : KEYS));
+        return bytes(oneOf(percentChance(8) ? ODD_KEYS : KEYS));
     }
 
     /// Returns a single key, a prefix, an open range, or two keys in any order, which may form an empty or inverted
     /// range.
     Range range() {
-        return switch (below(10)) {
+        return switch (nextInt(10)) {
             case 0, 1, 2, 3 -> new Range(key(), ByteString.EMPTY);
             case 4, 5 -> prefix(oneOf(PREFIXES));
-            case 6 -> new Range(percent(50) ? ZERO_BYTE : key(), ZERO_BYTE);
+            case 6 -> new Range(percentChance(50) ? ZERO_BYTE : key(), ZERO_BYTE);
             default -> new Range(key(), key());
         };
     }
@@ -77,25 +77,25 @@ final class Values {
     }
 
     long smallNumber() {
-        return percent(12) ? extreme() : below(4);
+        return percentChance(12) ? extreme() : nextInt(4);
     }
 
     /// Records a request that may have increased the revision.
     void countWrite() {
-        revision += percent(50) ? 1 : 0;
+        revision += percentChance(50) ? 1 : 0;
     }
 
     /// Returns a revision, usually a past one but sometimes a future or invalid one.
     long revision() {
-        return percent(12) ? extreme() : below(revision + 3);
+        return percentChance(12) ? extreme() : nextInt(revision + 3);
     }
 
     long leaseId() {
-        return percent(8) ? extreme() : between(1, 4);
+        return percentChance(8) ? extreme() : between(1, 4);
     }
 
     /// Returns the number of one of `count` enum constants or, rarely, an out-of-range number.
     int enumNumber(int count) {
-        return percent(2) ? oneOf(List.of(count, 99, -1)) : below(count);
+        return percentChance(2) ? oneOf(List.of(count, 99, -1)) : nextInt(count);
     }
 }

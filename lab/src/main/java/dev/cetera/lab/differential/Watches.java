@@ -37,7 +37,7 @@ final class Watches {
         for (Pair pair : open) {
             try (WatchStream mixed = pair.mixed();
                     WatchStream reference = pair.reference()) {
-                if (!becomeEqual(mixed::received, reference::received, 0) || !cancellationsMatch(mixed, reference)) {
+                if (!awaitEqual(mixed::received, reference::received, 0) || !cancellationsMatch(mixed, reference)) {
                     findings.add(new Finding(
                             Finding.Kind.RESPONSE,
                             "watch events",
@@ -58,11 +58,11 @@ final class Watches {
         }
         mixed.cancelWatcher();
         reference.cancelWatcher();
-        return becomeEqual(mixed::cancellation, reference::cancellation, 1);
+        return awaitEqual(mixed::cancellation, reference::cancellation, 1);
     }
 
     /// Returns whether two growing lists become equal, with at least `minimum` elements.
-    private static boolean becomeEqual(Supplier<List<String>> first, Supplier<List<String>> second, int minimum) {
+    private static boolean awaitEqual(Supplier<List<String>> first, Supplier<List<String>> second, int minimum) {
         long start = System.nanoTime();
         while (true) {
             List<String> firstItems = first.get();

@@ -49,7 +49,7 @@ final class BoltPages {
             }
             default -> {
                 int offset = pageOffset + HEADER_BYTES + random.nextInt((pageSize - HEADER_BYTES) / 8) * 8;
-                file.putLong(offset, random.nextBoolean() ? random.nextInt(pages) : Havoc.extreme(random));
+                file.putLong(offset, random.nextBoolean() ? random.nextInt(pages) : Havoc.extremeValue(random));
             }
         }
         return mutated;
@@ -81,19 +81,20 @@ final class BoltPages {
             case 1 -> file.putLong(pageOffset + 32, random.nextInt(pages + 2));
             case 2 -> file.putLong(pageOffset + 48, random.nextBoolean() ? -1 : random.nextInt(pages + 2));
             case 3 -> file.putLong(pageOffset + 56, random.nextInt(pages + 4));
-            case 4 -> file.putLong(pageOffset + 56, Havoc.extreme(random));
-            case 5 -> file.putLong(pageOffset + 64, Havoc.extreme(random));
-            default -> file.putLong(pageOffset + 32 + 8 * random.nextInt(5), Havoc.extreme(random));
+            case 4 -> file.putLong(pageOffset + 56, Havoc.extremeValue(random));
+            case 5 -> file.putLong(pageOffset + 64, Havoc.extremeValue(random));
+            default -> file.putLong(pageOffset + 32 + 8 * random.nextInt(5), Havoc.extremeValue(random));
         }
     }
 
     private static void mutateHeader(ByteBuffer file, int pageOffset, Random random) {
         switch (random.nextInt(4)) {
-            case 0 -> file.putLong(pageOffset, Havoc.extreme(random));
+            case 0 -> file.putLong(pageOffset, Havoc.extremeValue(random));
             case 1 -> file.putShort(pageOffset + 8, (short) (1 << random.nextInt(6)));
             case 2 -> file.putShort(pageOffset + 10, (short) random.nextInt(random.nextBoolean() ? 0x10000 : 300));
             default ->
-                file.putInt(pageOffset + 12, random.nextBoolean() ? random.nextInt(4) : (int) Havoc.extreme(random));
+                file.putInt(
+                        pageOffset + 12, random.nextBoolean() ? random.nextInt(4) : (int) Havoc.extremeValue(random));
         }
     }
 
@@ -117,7 +118,7 @@ final class BoltPages {
         } else {
             file.putInt(
                     elementOffset + 4 * field,
-                    random.nextBoolean() ? random.nextInt(pageSize) : (int) Havoc.extreme(random));
+                    random.nextBoolean() ? random.nextInt(pageSize) : (int) Havoc.extremeValue(random));
         }
     }
 

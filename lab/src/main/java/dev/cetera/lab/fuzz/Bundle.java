@@ -24,7 +24,7 @@ record Bundle(List<Part> parts) {
         return new Bundle(List.of(new Part(name, bytes)));
     }
 
-    Bundle and(String name, byte[] bytes) {
+    Bundle withPart(String name, byte[] bytes) {
         var extended = new ArrayList<>(parts);
         extended.add(new Part(name, bytes));
         return new Bundle(extended);

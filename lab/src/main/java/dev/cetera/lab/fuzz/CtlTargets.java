@@ -82,7 +82,7 @@ final class CtlTargets {
             if (flags.isSet(flag.name())) {
                 values.add(
                         switch (flag.kind()) {
-                            case BOOL -> flags.is(flag.name());
+                            case BOOL -> flags.isTrue(flag.name());
                             case INT -> flags.number(flag.name());
                             case DURATION -> flags.duration(flag.name());
                             case LIST -> flags.list(flag.name());

@@ -63,7 +63,7 @@ final class DiskTargets {
         }
         var bundle = new Bundle(List.of());
         for (var name : disk.list(WAL_DIR)) {
-            bundle = bundle.and(name, withoutTail(disk.bytes(WAL_DIR.resolve(name))));
+            bundle = bundle.withPart(name, withoutTail(disk.bytes(WAL_DIR.resolve(name))));
         }
         return bundle.pack();
     }
@@ -158,11 +158,11 @@ final class DiskTargets {
     /// Returns a target for a snapshot directory. It loads the newest readable snapshot, saves it and loads it again.
     static FuzzTarget snapshots() throws IOException {
         var seed = Bundle.of("0000000000000002-0000000000000027.snap", savedSnapshot(0x27))
-                .and("0000000000000001-0000000000000003.snap", savedSnapshot(3))
-                .and("0000000000000027.snap.db", new byte[5])
-                .and("tmp0", new byte[3])
-                .and("db.tmp.0", new byte[3])
-                .and("db", new byte[9]);
+                .withPart("0000000000000001-0000000000000003.snap", savedSnapshot(3))
+                .withPart("0000000000000027.snap.db", new byte[5])
+                .withPart("tmp0", new byte[3])
+                .withPart("db.tmp.0", new byte[3])
+                .withPart("db", new byte[9]);
         return FuzzTarget.of("snap", List.of(seed.pack()), Set.of(IOException.class), DiskTargets::readSnapshots)
                 .withMutations(
                         Bundle.mutatingPart(ProtoMutation.INSTANCE), Bundle.mutatingPart(DiskTargets::mutateSnapshot))

@@ -37,19 +37,19 @@ final class EntryTargets {
     static FuzzTarget entries() {
         var bundle = new Bundle(List.of());
         for (var request : requests()) {
-            bundle = bundle.and("n", request.toByteArray());
+            bundle = bundle.withPart("n", request.toByteArray());
         }
         for (var request : v2Requests()) {
-            bundle = bundle.and("n", request.toByteArray());
+            bundle = bundle.withPart("n", request.toByteArray());
         }
         for (var change : confChanges()) {
-            bundle = bundle.and("c", RaftCodec.encode(change));
+            bundle = bundle.withPart("c", RaftCodec.encode(change));
         }
         var joint = new ConfChangeV2(
                 ConfChangeV2.Transition.AUTO,
                 List.of(new ConfChangeV2.Single(ConfChange.Type.REMOVE_NODE, 3)),
                 "context".getBytes(UTF_8));
-        bundle = bundle.and("d", RaftCodec.encode(joint)).and("n", new byte[0]);
+        bundle = bundle.withPart("d", RaftCodec.encode(joint)).withPart("n", new byte[0]);
         return FuzzTarget.of("entries", List.of(bundle.pack()), Set.of(IOException.class), EntryTargets::applyEntries)
                 .withMutations(
                         Bundle.mutatingPart(ProtoMutation.INSTANCE), Bundle.mutatingPart(EntryTargets::mutateContext))

@@ -48,14 +48,14 @@ record Finding(String kind, String text) {
         return new Finding("hang", text.toString());
     }
 
-    static Finding memory(long allocatedBytes, long allowedBytes, int length) {
+    static Finding overMemoryBudget(long allocatedBytes, long allowedBytes, int length) {
         return new Finding(
                 MEMORY,
                 "allocated " + allocatedBytes + " bytes for an input of " + length + " bytes; the limit is "
                         + allowedBytes);
     }
 
-    static Finding slow(long millis, int length) {
+    static Finding overCpuBudget(long millis, int length) {
         return new Finding(SLOW, "took " + millis + " ms of CPU time for an input of " + length + " bytes");
     }
 }

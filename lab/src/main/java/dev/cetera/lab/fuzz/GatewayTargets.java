@@ -40,15 +40,15 @@ final class GatewayTargets {
                             {"requestTxn":{"failure":[{"request_range":{"key":"AA==","range_end":"AA=="}}]}}],
                  "failure":[{"request_delete_range":{"key":[97,98]}}]}""";
         var seed = Bundle.of("/v3beta/kv/put", bytes("{\"key\":\"YQ==\",\"value\":\"Yg==\",\"lease\":\"0\"}"))
-                .and("/v3/kv/txn", bytes(txn))
-                .and("/v3alpha/kv/range", bytes("{\"key\":\"YQ==\",\"limit\":3,\"sort_order\":\"DESCEND\"}"))
-                .and("/v3beta/lease/grant", bytes("{\"TTL\":60,\"ID\":\"7\"}"))
-                .and("/v3beta/lease/keepalive", bytes("{\"ID\":7} {\"ID\":\"8\"}"))
-                .and("/v3/auth/role/grant", bytes("{\"name\":\"r\",\"perm\":{\"permType\":2,\"key\":\"YQ==\"}}"))
-                .and("/v3beta/auth/role/revoke", bytes("{\"role\":\"r\",\"key\":\"a\\u00e9\\ud83d\\ude00\"}"))
-                .and("/v3/cluster/member/add", bytes("{\"peerURLs\":[\"http://h:1\"],\"isLearner\":false}"))
-                .and("/v3beta/maintenance/alarm", bytes("{\"action\":\"GET\",\"memberID\":null}"))
-                .and("/v3beta/kv/compaction", bytes("{\"revision\":2,\"physical\":true}"));
+                .withPart("/v3/kv/txn", bytes(txn))
+                .withPart("/v3alpha/kv/range", bytes("{\"key\":\"YQ==\",\"limit\":3,\"sort_order\":\"DESCEND\"}"))
+                .withPart("/v3beta/lease/grant", bytes("{\"TTL\":60,\"ID\":\"7\"}"))
+                .withPart("/v3beta/lease/keepalive", bytes("{\"ID\":7} {\"ID\":\"8\"}"))
+                .withPart("/v3/auth/role/grant", bytes("{\"name\":\"r\",\"perm\":{\"permType\":2,\"key\":\"YQ==\"}}"))
+                .withPart("/v3beta/auth/role/revoke", bytes("{\"role\":\"r\",\"key\":\"a\\u00e9\\ud83d\\ude00\"}"))
+                .withPart("/v3/cluster/member/add", bytes("{\"peerURLs\":[\"http://h:1\"],\"isLearner\":false}"))
+                .withPart("/v3beta/maintenance/alarm", bytes("{\"action\":\"GET\",\"memberID\":null}"))
+                .withPart("/v3beta/kv/compaction", bytes("{\"revision\":2,\"physical\":true}"));
         return FuzzTarget.of("gateway-json", List.of(seed.pack()), Set.of(), GatewayTargets::post)
                 .withMutations(
                         Bundle.mutatingPart(JsonMutation.INSTANCE),

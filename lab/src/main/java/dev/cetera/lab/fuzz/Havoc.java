@@ -47,7 +47,7 @@ final class Havoc implements Mutation {
 
     private Havoc() {}
 
-    static long extreme(Random random) {
+    static long extremeValue(Random random) {
         return random.nextInt(4) == 0
                 ? random.nextLong() >>> random.nextInt(64)
                 : EXTREMES[random.nextInt(EXTREMES.length)];
@@ -56,7 +56,7 @@ final class Havoc implements Mutation {
     @Override
     public byte[] apply(byte[] input, Random random) {
         if (input.length == 0) {
-            return insert(input, 0, noise(random));
+            return insert(input, 0, randomBytes(random));
         }
         int offset = random.nextInt(input.length);
         int length = 1 + random.nextInt(Math.min(MAX_RANGE_LENGTH, input.length - offset));
@@ -68,14 +68,17 @@ final class Havoc implements Mutation {
             case 6 -> Arrays.copyOf(input, offset);
             case 7 ->
                 insert(Arrays.copyOf(input, offset), offset, Arrays.copyOfRange(input, offset + length, input.length));
-            case 8 -> insert(input, offset, noise(random));
+            case 8 -> insert(input, offset, randomBytes(random));
             case 9 -> insert(input, offset, Arrays.copyOfRange(input, offset, offset + length));
             case 10 ->
                 overwrite(input, random.nextInt(input.length), Arrays.copyOfRange(input, offset, offset + length));
-            case 11 -> insert(input, offset, varint(extreme(random)));
-            case 12 -> overwrite(input, offset, filled(length, random.nextBoolean() ? 0 : 0xff));
+            case 11 -> insert(input, offset, varint(extremeValue(random)));
+            case 12 -> overwrite(input, offset, filledBytes(length, random.nextBoolean() ? 0 : 0xff));
             default ->
-                insert(input, offset, Long.toString(extreme(random)).getBytes(java.nio.charset.StandardCharsets.UTF_8));
+                insert(
+                        input,
+                        offset,
+                        Long.toString(extremeValue(random)).getBytes(java.nio.charset.StandardCharsets.UTF_8));
         };
     }
 
@@ -89,8 +92,10 @@ final class Havoc implements Mutation {
         var order = random.nextBoolean() ? ByteOrder.LITTLE_ENDIAN : ByteOrder.BIG_ENDIAN;
         int width = 1 << random.nextInt(4);
         int position = random.nextBoolean() ? offset : offset / width * width;
-        byte[] longBytes =
-                ByteBuffer.allocate(8).order(order).putLong(extreme(random)).array();
+        byte[] longBytes = ByteBuffer.allocate(8)
+                .order(order)
+                .putLong(extremeValue(random))
+                .array();
         byte[] part = order == ByteOrder.LITTLE_ENDIAN
                 ? Arrays.copyOf(longBytes, width)
                 : Arrays.copyOfRange(longBytes, 8 - width, 8);
@@ -110,13 +115,13 @@ final class Havoc implements Mutation {
         return mutated;
     }
 
-    private static byte[] noise(Random random) {
+    private static byte[] randomBytes(Random random) {
         byte[] noise = new byte[1 + random.nextInt(16)];
         random.nextBytes(noise);
         return noise;
     }
 
-    private static byte[] filled(int length, int value) {
+    private static byte[] filledBytes(int length, int value) {
         byte[] filled = new byte[length];
         Arrays.fill(filled, (byte) value);
         return filled;

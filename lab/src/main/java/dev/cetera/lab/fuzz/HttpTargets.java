@@ -68,7 +68,7 @@ final class HttpTargets {
     private HttpTargets() {}
 
     static FuzzTarget client() {
-        var router = OpsRoutes.client(FakeMember.of(null), new Metrics(Metrics.Detail.BASIC), _ -> {});
+        var router = OpsRoutes.forClientPort(FakeMember.of(null), new Metrics(Metrics.Detail.BASIC), _ -> {});
         var seed = request("GET /health", "", "")
                 + request("GET /version?x=y", "", "")
                 + request("PUT /config/local/log", "", "{\"Level\":\"DEBUG\"}")

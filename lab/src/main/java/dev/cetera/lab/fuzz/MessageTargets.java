@@ -46,7 +46,7 @@ final class MessageTargets {
         byte[] data = {0x08, 1, 2, 3};
         var entries = List.of(
                 new Entry(3, 8, EntryType.NORMAL, data),
-                new Entry(4, 9, EntryType.CONF_CHANGE, RaftCodec.encode(change())),
+                new Entry(4, 9, EntryType.CONF_CHANGE, RaftCodec.encode(seedConfChange())),
                 new Entry(5, 10, EntryType.CONF_CHANGE_V2, Entry.NO_DATA));
         var conf = new ConfState(List.of(LOCAL_ID, REMOTE_ID), List.of(5L), List.of(), List.of(), false);
         var snapshot = new Snapshot(new SnapshotMeta(9, 4, conf), new byte[60]);
@@ -67,7 +67,7 @@ final class MessageTargets {
                 new Message.ReadIndexReply(LOCAL_ID, REMOTE_ID, 6, 9, data));
     }
 
-    private static ConfChange change() {
+    private static ConfChange seedConfChange() {
         return new ConfChange(1, ConfChange.Type.ADD_NODE, 5, new byte[] {1, 2});
     }
 

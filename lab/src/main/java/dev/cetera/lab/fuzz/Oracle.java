@@ -62,10 +62,10 @@ final class Oracle {
         }
         long allowedBytes = target.budget().forInput(input.length);
         if (allocatedBytes > allowedBytes) {
-            return new Verdict.Failed(Finding.memory(allocatedBytes, allowedBytes, input.length));
+            return new Verdict.Failed(Finding.overMemoryBudget(allocatedBytes, allowedBytes, input.length));
         }
         if (cpuMillis > target.budget().cpuMillis()) {
-            return new Verdict.Failed(Finding.slow(cpuMillis, input.length));
+            return new Verdict.Failed(Finding.overCpuBudget(cpuMillis, input.length));
         }
         return verdict;
     }

@@ -51,15 +51,16 @@ final class ProtoMutation implements Mutation {
             case 1 -> fields.add(random.nextInt(fields.size() + 1), field);
             case 2 -> Collections.swap(fields, index, random.nextInt(fields.size()));
             case 3 -> fields.set(index, new Field(random.nextInt(16), field.wireType, field.content));
-            case 4 -> fields.set(index, new Field(field.number, 0, Havoc.varint(Havoc.extreme(random))));
+            case 4 -> fields.set(index, new Field(field.number, 0, Havoc.varint(Havoc.extremeValue(random))));
             case 5 -> fields.set(index, new Field(field.number, LENGTH_DELIMITED, new byte[0]));
             case 6 -> fields.set(index, new Field(field.number, LENGTH_DELIMITED, new byte[random.nextInt(40)]));
-            case 7 -> fields.add(index, new Field(1 + random.nextInt(120), 0, Havoc.varint(Havoc.extreme(random))));
+            case 7 ->
+                fields.add(index, new Field(1 + random.nextInt(120), 0, Havoc.varint(Havoc.extremeValue(random))));
             case 8 -> fields.set(index, nested(field, 1 << random.nextInt(11)));
             case 9 -> fields.set(index, repeated(field, 1 << random.nextInt(9)));
             default -> {
                 byte[] content = field.wireType == 0
-                        ? Havoc.varint(Havoc.extreme(random))
+                        ? Havoc.varint(Havoc.extremeValue(random))
                         : Havoc.INSTANCE.apply(field.content, random);
                 fields.set(index, new Field(field.number, field.wireType, content));
             }

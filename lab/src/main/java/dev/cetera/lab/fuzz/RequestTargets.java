@@ -41,23 +41,23 @@ final class RequestTargets {
         var seed = Bundle.of(
                         LEASE + "LeaseGrant",
                         requests.getFirst().getLeaseGrant().toByteArray())
-                .and(KV + "Put", requests.get(2).getPut().toByteArray())
-                .and(KV + "Txn", requests.get(4).getTxn().toByteArray())
-                .and(KV + "Range", range.toByteArray())
-                .and(KV + "DeleteRange", requests.get(5).getDeleteRange().toByteArray())
-                .and(KV + "Compact", requests.get(7).getCompaction().toByteArray())
-                .and(
+                .withPart(KV + "Put", requests.get(2).getPut().toByteArray())
+                .withPart(KV + "Txn", requests.get(4).getTxn().toByteArray())
+                .withPart(KV + "Range", range.toByteArray())
+                .withPart(KV + "DeleteRange", requests.get(5).getDeleteRange().toByteArray())
+                .withPart(KV + "Compact", requests.get(7).getCompaction().toByteArray())
+                .withPart(
                         "etcdserverpb.Maintenance/Alarm",
                         requests.get(6).getAlarm().toByteArray())
-                .and(
+                .withPart(
                         "etcdserverpb.Cluster/MemberAdd",
                         MemberAddRequest.newBuilder()
                                 .addPeerURLs("http://h:1")
                                 .build()
                                 .toByteArray())
-                .and(LEASE + "LeaseKeepAlive", new byte[] {8, 7})
-                .and(LEASE + "LeaseTimeToLive", new byte[] {8, 7, 16, 1})
-                .and(LEASE + "LeaseRevoke", new byte[] {8, 7});
+                .withPart(LEASE + "LeaseKeepAlive", new byte[] {8, 7})
+                .withPart(LEASE + "LeaseTimeToLive", new byte[] {8, 7, 16, 1})
+                .withPart(LEASE + "LeaseRevoke", new byte[] {8, 7});
         return FuzzTarget.of("requests", List.of(seed.pack()), Set.of(), RequestTargets::call)
                 .withMutations(Bundle.mutatingPart(ProtoMutation.INSTANCE))
                 .withBudget(new Budget(64L << 20, 1_000, 5_000));

@@ -53,7 +53,7 @@ final class StateTargets {
     private static byte[] boltFile(int pageSize, FreelistForm form, int keys) throws IOException {
         var disk = new FakeDisk(1);
         var options = BoltOptions.DEFAULTS.withPageSize(pageSize).withFreelist(form);
-        try (var bolt = Bolt.openCount(disk, FILE, options)) {
+        try (var bolt = Bolt.open(disk, FILE, options)) {
             for (int round = 0; round < 3; round++) {
                 try (var tx = bolt.write()) {
                     for (var name : List.of("few", "many", "long")) {
@@ -87,7 +87,7 @@ final class StateTargets {
                 }
             }
         }
-        try (var bolt = Bolt.openCount(disk, FILE, BoltOptions.DEFAULTS)) {
+        try (var bolt = Bolt.open(disk, FILE, BoltOptions.DEFAULTS)) {
             List<byte[]> names;
             try (var tx = bolt.read()) {
                 names = tx.buckets();
@@ -184,7 +184,7 @@ final class StateTargets {
         sourceDisk.put(FILE, input);
         var targetDisk = new FakeDisk(1);
         try (var sourceDb = Bolt.view(sourceDisk, FILE);
-                var targetDb = Bolt.openCount(targetDisk, FILE, BoltOptions.DEFAULTS)) {
+                var targetDb = Bolt.open(targetDisk, FILE, BoltOptions.DEFAULTS)) {
             var names = sourceDb.buckets();
             int droppableBucket = random.nextInt(names.size() + 1);
             for (int i = 0; i < names.size(); i++) {

@@ -57,13 +57,13 @@ final class V2Targets {
     /// its bytes are the form: the body of a PUT or POST, and otherwise the query.
     static FuzzTarget form() {
         var seed = Bundle.of("PUT /a", bytes("value=x+y%2B%ff&ttl=5&prevExist=false"))
-                .and("PUT /a", bytes("refresh=true;ttl=8000000000&noValueOnSuccess=1"))
-                .and("PUT /a?prevIndex=2", bytes("value=%E4%B8%96%22&value=second"))
-                .and("POST /d/%ff", bytes("value=1&dir=False"))
-                .and("PUT /d/_e", bytes("dir=true&ttl="))
-                .and("GET /", bytes("recursive=true&sorted=T&quorum=true"))
-                .and("GET /d", bytes("wait=true&waitIndex=1&recursive=1&stream=true"))
-                .and("DELETE /a", bytes("prevValue=x&prevIndex=18446744073709551615"));
+                .withPart("PUT /a", bytes("refresh=true;ttl=8000000000&noValueOnSuccess=1"))
+                .withPart("PUT /a?prevIndex=2", bytes("value=%E4%B8%96%22&value=second"))
+                .withPart("POST /d/%ff", bytes("value=1&dir=False"))
+                .withPart("PUT /d/_e", bytes("dir=true&ttl="))
+                .withPart("GET /", bytes("recursive=true&sorted=T&quorum=true"))
+                .withPart("GET /d", bytes("wait=true&waitIndex=1&recursive=1&stream=true"))
+                .withPart("DELETE /a", bytes("prevValue=x&prevIndex=18446744073709551615"));
         return FuzzTarget.of("v2-form", List.of(seed.pack()), Set.of(), V2Targets::send)
                 .withMutations(Bundle.mutatingPart(Havoc.INSTANCE), Bundle.mutatingPart(Havoc.INSTANCE, Havoc.INSTANCE))
                 .withBudget(new Budget(64L << 20, 20_000, 5_000));

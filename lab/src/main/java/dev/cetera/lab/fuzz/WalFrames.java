@@ -49,7 +49,7 @@ final class WalFrames {
     };
 
     private static long type(Random random) {
-        return random.nextInt(4) == 0 ? Havoc.extreme(random) : random.nextInt(7);
+        return random.nextInt(4) == 0 ? Havoc.extremeValue(random) : random.nextInt(7);
     }
 
     /// Recomputes all CRCs. The chain starts from the value in the segment's leading CRC record, which is trusted.

@@ -42,10 +42,10 @@ enum CapacityRow {
             case DELETE -> new DeletionLoads(run).delete(size);
             case LEASE_KEYS -> new DeletionLoads(run).revoke(size);
             case EXPIRY -> new DeletionLoads(run).expire(size);
-            case LEASES -> new ClientLoads(run).leases(size);
-            case WATCHERS -> new ClientLoads(run).watchers(size);
-            case CONNECTIONS -> new ClientLoads(run).connections(size);
-            case READS -> new ClientLoads(run).reads(size);
+            case LEASES -> new ClientLoads(run).grantLeases(size);
+            case WATCHERS -> new ClientLoads(run).openWatchers(size);
+            case CONNECTIONS -> new ClientLoads(run).openConnections(size);
+            case READS -> new ClientLoads(run).sendReads(size);
         }
     }
 

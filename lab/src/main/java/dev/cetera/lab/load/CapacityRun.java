@@ -19,7 +19,7 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /// One load of [Capacity] on a new cluster. As in a container, a member is killed when its unreclaimable memory exceeds
-/// the bound. Confined to one thread, except for [#countUnit] and the sampling of memory.
+/// the bound. Confined to one thread, except for [#incrementSize] and the sampling of memory.
 final class CapacityRun {
     private static final long SAMPLE_MILLIS = 10;
     private static final int CONNECTIONS = 10;
@@ -136,7 +136,7 @@ final class CapacityRun {
     }
 
     /// Counts one more unit of a load that grows.
-    void countUnit() {
+    void incrementSize() {
         reachedSize.incrementAndGet();
     }
 

@@ -76,12 +76,13 @@ final class CatchUpRun {
     }
 
     private double start(Program server) throws IOException, InterruptedException {
-        return FirstRead.seconds(leader, () -> leader.launch(server, FilledStore.QUOTA_FLAG), lastKey(), response -> {
-            if (response.getKvsCount() != 1) {
-                throw new IllegalStateException("the last key is missing after a start");
-            }
-            return true;
-        });
+        return FirstRead.measureSeconds(
+                leader, () -> leader.launch(server, FilledStore.QUOTA_FLAG), lastKey(), response -> {
+                    if (response.getKvsCount() != 1) {
+                        throw new IllegalStateException("the last key is missing after a start");
+                    }
+                    return true;
+                });
     }
 
     private RangeRequest lastKey() {
@@ -111,7 +112,7 @@ final class CatchUpRun {
                 .completeOnTimeout(true, Math.round(seconds * 1000), TimeUnit.MILLISECONDS);
         var _ = killTimer.thenRun(process::destroyForcibly);
         try {
-            var _ = FirstRead.seconds(member, () -> {}, read, expected);
+            var _ = FirstRead.measureSeconds(member, () -> {}, read, expected);
             return true;
         } catch (IOException e) {
             if (!killTimer.isDone()) {

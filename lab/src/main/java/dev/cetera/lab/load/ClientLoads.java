@@ -37,9 +37,9 @@ final class ClientLoads {
         this.run = run;
     }
 
-    void leases(int count) {
+    void grantLeases(int count) {
         var grantResponses = new Responses<LeaseGrantResponse>(_ -> {
-            run.countUnit();
+            run.incrementSize();
             return 1;
         });
         var grant = LeaseGrantRequest.newBuilder().setTTL(TTL_SECONDS).build();
@@ -51,13 +51,13 @@ final class ClientLoads {
     }
 
     /// Creates the watchers, and requires an event for the first and the last.
-    void watchers(int count) {
+    void openWatchers(int count) {
         var responses = new Responses<WatchResponse>(response -> {
             if (response.getCanceled()) {
                 throw new IllegalStateException(response.getCancelReason());
             }
             if (response.getCreated()) {
-                run.countUnit();
+                run.incrementSize();
             }
             return 1;
         });
@@ -79,7 +79,7 @@ final class ClientLoads {
         }
     }
 
-    void connections(int count) throws IOException {
+    void openConnections(int count) throws IOException {
         var read = RangeRequest.newBuilder().setKey(key(0)).setSerializable(true);
         var sockets = new ArrayList<RangeSocket>();
         try {
@@ -87,7 +87,7 @@ final class ClientLoads {
                 sockets.add(new RangeSocket(run.endpoint(), i));
                 sockets.getLast().send(read.build());
                 sockets.getLast().receive(1);
-                run.countUnit();
+                run.incrementSize();
             }
             sockets.getFirst().send(read.build()); // the oldest is still open
             sockets.getFirst().receive(1);
@@ -97,7 +97,7 @@ final class ClientLoads {
     }
 
     /// Sends all requests, each on its own connection, and then reads all responses at once.
-    void reads(int count) throws IOException {
+    void sendReads(int count) throws IOException {
         var value = ByteString.copyFrom(new byte[VALUE_BYTES]);
         run.fill(
                 RANGE_KEYS,

@@ -127,7 +127,7 @@ final class DeletionLoads {
         double seconds;
         try {
             seconds = Stopwatch.seconds(() -> {
-                boolean _ = completes(delete);
+                boolean _ = finishesInTime(delete);
                 awaitDeleted(revisions);
             });
         } finally {
@@ -147,13 +147,13 @@ final class DeletionLoads {
                 .setCountOnly(true)
                 .build();
         var isDeleted = new AtomicBoolean();
-        while (!completes(() -> isDeleted.set(kv.range(count).getCount() == 0)) || !isDeleted.get()) {
+        while (!finishesInTime(() -> isDeleted.set(kv.range(count).getCount() == 0)) || !isDeleted.get()) {
             Stopwatch.sleep(POLL_SECONDS);
         }
     }
 
     /// Returns false if the server's request timeout ended the step. A large deletion outlasts it, and is applied.
-    private static boolean completes(Stopwatch.Step step) throws IOException, InterruptedException {
+    private static boolean finishesInTime(Stopwatch.Step step) throws IOException, InterruptedException {
         try {
             step.run();
             return true;

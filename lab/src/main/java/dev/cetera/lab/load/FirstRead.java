@@ -27,7 +27,8 @@ final class FirstRead {
     /// Runs `launch`, and returns the seconds until `member` gives an `expected` response to `read`.
     ///
     /// @throws IOException if the member exits or the timeout expires
-    static double seconds(Member member, Stopwatch.Step launch, RangeRequest read, Predicate<RangeResponse> expected)
+    static double measureSeconds(
+            Member member, Stopwatch.Step launch, RangeRequest read, Predicate<RangeResponse> expected)
             throws IOException, InterruptedException {
         var endpoint = Connections.parse(member.endpoint());
         ManagedChannel channel = NettyChannelBuilder.forAddress(endpoint.getHost(), endpoint.getPort())

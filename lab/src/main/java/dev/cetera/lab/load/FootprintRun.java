@@ -74,13 +74,13 @@ final class FootprintRun {
 
     private void run(Phase phase) throws IOException, InterruptedException {
         switch (phase) {
-            case REQUESTS -> requests();
-            case COMPACTION -> smallCompactions();
-            case RESTART -> restart();
-            case OVERWRITES -> overwrites();
-            case WATCHERS -> watchers();
-            case SOCKETS -> sockets();
-            case PAUSES -> pauses();
+            case REQUESTS -> measureRequests();
+            case COMPACTION -> measureCompactions();
+            case RESTART -> measureRestart();
+            case OVERWRITES -> measureOverwrites();
+            case WATCHERS -> measureWatchers();
+            case SOCKETS -> measureSockets();
+            case PAUSES -> measurePauses();
             case KILL -> kill();
         }
     }
@@ -109,7 +109,7 @@ final class FootprintRun {
         addFiles("with the keys");
     }
 
-    private void requests() throws IOException {
+    private void measureRequests() throws IOException {
         add("CPU per warm put, us", medianMicros(dataset::randomPut));
         add("CPU per warm get, us", medianMicros(dataset::randomGet));
     }
@@ -129,7 +129,7 @@ final class FootprintRun {
     }
 
     /// Measures each compaction together with the second that follows it, in which a server may finish its work.
-    private void smallCompactions() throws IOException, InterruptedException {
+    private void measureCompactions() throws IOException, InterruptedException {
         double pause = Math.min(1, options.settleSeconds);
         var seconds = new double[options.rounds];
         var cpu = new double[options.rounds];
@@ -155,13 +155,13 @@ final class FootprintRun {
         add("  CPU above idle, s", median(cpuAboveIdle));
     }
 
-    private void restart() throws IOException, InterruptedException {
+    private void measureRestart() throws IOException, InterruptedException {
         add("end, s", Stopwatch.seconds(member::terminate));
         add("start with the keys, s", startWithKeys());
         addSettledMemory("after that start", member);
     }
 
-    private void overwrites() throws IOException, InterruptedException {
+    private void measureOverwrites() throws IOException, InterruptedException {
         if (options.overwrites <= 0) {
             return;
         }
@@ -181,7 +181,7 @@ final class FootprintRun {
         addFiles("after the overwrites");
     }
 
-    private void watchers() throws IOException {
+    private void measureWatchers() throws IOException {
         int watchers = Math.min(options.watchers, settings.keys());
         try (var scheduler = Meter.newScheduler();
                 var connections = new Connections(endpoints(), settings.connections());
@@ -191,13 +191,13 @@ final class FootprintRun {
         }
     }
 
-    private void sockets() throws IOException {
+    private void measureSockets() throws IOException {
         try (var _ = new Sockets(member.endpoint(), Sockets.capByFileLimit(options.sockets, progress), progress)) {
             addMemory("with connections", member);
         }
     }
 
-    private void pauses() throws IOException, InterruptedException {
+    private void measurePauses() throws IOException, InterruptedException {
         writeFirstKeys(Math.min(options.historyKeys, settings.keys()));
         try (var connections = new Connections(endpoints(), 1);
                 var probes = new Probes(endpoints(), dataset, dataset::randomGet)) {
@@ -243,7 +243,7 @@ final class FootprintRun {
     private double start(Member server, RangeRequest read, Predicate<RangeResponse> expected)
             throws IOException, InterruptedException {
         String quota = "--quota-backend-bytes=" + options.quotaBytes;
-        return FirstRead.seconds(server, () -> server.launch(program, quota), read, expected);
+        return FirstRead.measureSeconds(server, () -> server.launch(program, quota), read, expected);
     }
 
     private void writeFirstKeys(int keys) {

@@ -134,7 +134,7 @@ public final class Pauses implements Callable<Integer> {
     }
 
     /// The measurements of one scenario on one server.
-    private record Line(
+    private record ScenarioResult(
             String work,
             String server,
             double seconds,
@@ -157,11 +157,11 @@ public final class Pauses implements Callable<Integer> {
         return 0;
     }
 
-    private List<Line> measure(Program program, Cluster cluster) throws IOException, InterruptedException {
+    private List<ScenarioResult> measure(Program program, Cluster cluster) throws IOException, InterruptedException {
         cluster.start(Collections.nCopies(cluster.members().size(), program));
         var leader = cluster.leader();
         var target = new Trial.Target(program.name(), List.of(leader.endpoint()), List.of(leader.pid()));
-        var laggingFollower = follower ? cluster.others(leader).getFirst() : null;
+        var laggingFollower = follower ? cluster.membersExcept(leader).getFirst() : null;
         Settings writeSettings = Settings.saturating(datasetOptions, history);
         var trial = new Trial(writeSettings, progress);
         progress.println(
@@ -186,7 +186,7 @@ public final class Pauses implements Callable<Integer> {
                         probes,
                         scheduler);
                 return laggingFollower == null
-                        ? scenarios.all(firstRevision)
+                        ? scenarios.measureAll(firstRevision)
                         : scenarios.followerCatchUp(laggingFollower);
             } finally {
                 scheduler.shutdownNow();
@@ -202,7 +202,7 @@ public final class Pauses implements Callable<Integer> {
         private final Probes probes;
         private final ScheduledExecutorService scheduler;
         private final ManagedChannel channel;
-        private final List<Line> lines = new ArrayList<>();
+        private final List<ScenarioResult> lines = new ArrayList<>();
 
         Scenarios(
                 Trial.Target target,
@@ -226,7 +226,7 @@ public final class Pauses implements Callable<Integer> {
 
         /// Measures while the frozen follower resumes and catches up. It becomes healthy once it can read the committed
         /// entries.
-        List<Line> followerCatchUp(Member laggingFollower) throws IOException, InterruptedException {
+        List<ScenarioResult> followerCatchUp(Member laggingFollower) throws IOException, InterruptedException {
             begin();
             measureDuring("follower catches up", () -> {
                 laggingFollower.resume();
@@ -235,7 +235,7 @@ public final class Pauses implements Callable<Integer> {
             return lines;
         }
 
-        List<Line> all(long firstRevision) throws IOException, InterruptedException {
+        List<ScenarioResult> measureAll(long firstRevision) throws IOException, InterruptedException {
             begin();
             measureDuring("watcher catches up", () -> catchUp(firstRevision));
             measureDuring(
@@ -258,12 +258,12 @@ public final class Pauses implements Callable<Integer> {
             // Run the lists late: the disk may stall while the OS reclaims the memory that this process used for them.
             measureDuring(lists + " full lists", this::list);
             if (withFloods) {
-                floods();
+                measureFloods();
             }
             return lines;
         }
 
-        private void floods() throws IOException, InterruptedException {
+        private void measureFloods() throws IOException, InterruptedException {
             var connectionFloods = new ConnectionFloods(
                     target.endpoints(), Settings.saturating(datasetOptions, history), minSeconds, progress);
             measureDuring(clients + " clients put", () -> connectionFloods.put(clients));
@@ -289,7 +289,7 @@ public final class Pauses implements Callable<Integer> {
             // Also wait for the responses to requests scheduled near the end.
             Stopwatch.sleep(Math.max(1, minSeconds - nanos / 1e9));
             Probes.Sample sample = probes.takeSample();
-            lines.add(new Line(
+            lines.add(new ScenarioResult(
                     title,
                     target.name(),
                     nanos / 1e9,
@@ -370,7 +370,7 @@ public final class Pauses implements Callable<Integer> {
                 .build());
     }
 
-    private static void add(Figures figures, Line line) {
+    private static void add(Figures figures, ScenarioResult line) {
         ObjDoubleConsumer<String> cost =
                 (name, value) -> figures.add(new Figure(line.work() + ": " + name, Better.LOWER), line.server(), value);
         cost.accept("duration, s", line.seconds());

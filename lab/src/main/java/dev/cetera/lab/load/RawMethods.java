@@ -24,20 +24,20 @@ final class RawMethods {
     private RawMethods() {}
 
     private static MethodDescriptor<byte[], Integer> unary(String service, String method) {
-        return MethodDescriptor.newBuilder(new Bytes(), new Size())
+        return MethodDescriptor.newBuilder(new BytesMarshaller(), new SizeMarshaller())
                 .setType(MethodType.UNARY)
                 .setFullMethodName(MethodDescriptor.generateFullMethodName(service, method))
                 .build();
     }
 
     private static MethodDescriptor<byte[], byte[]> stream(String service, String method) {
-        return MethodDescriptor.newBuilder(new Bytes(), new Bytes())
+        return MethodDescriptor.newBuilder(new BytesMarshaller(), new BytesMarshaller())
                 .setType(MethodType.BIDI_STREAMING)
                 .setFullMethodName(MethodDescriptor.generateFullMethodName(service, method))
                 .build();
     }
 
-    private static final class Bytes implements Marshaller<byte[]> {
+    private static final class BytesMarshaller implements Marshaller<byte[]> {
         @Override
         public InputStream stream(byte[] message) {
             return new Encoded(message);
@@ -53,7 +53,7 @@ final class RawMethods {
         }
     }
 
-    private static final class Size implements Marshaller<Integer> {
+    private static final class SizeMarshaller implements Marshaller<Integer> {
         @Override
         public InputStream stream(Integer size) {
             throw new IllegalStateException("this marshaller only parses responses");

@@ -26,18 +26,18 @@ record Settings(
 
     /// Validates the parameters. An error names the option, its value and the expected range.
     Settings {
-        atLeast("--clients", clients, 1);
-        atLeast("--conns", connections, 1);
-        atLeast("--total", totalRequests, 0);
-        atLeast("--duration (in ms)", duration.toMillis(), 100);
-        atLeast("--warm-up (in ms)", warmUp.toMillis(), 0);
-        atLeast("--rate", rate, 0);
-        atLeast("--key-size", keySize, 4);
-        atLeast("--val-size", valueSize, 0);
-        atLeast("--keys", keys, 1);
-        atLeast("--list-keys", listKeys, 1);
-        atLeast("--watchers", watchers, 1);
-        atLeast("--history", historyRevisions, 1);
+        requireAtLeast("--clients", clients, 1);
+        requireAtLeast("--conns", connections, 1);
+        requireAtLeast("--total", totalRequests, 0);
+        requireAtLeast("--duration (in ms)", duration.toMillis(), 100);
+        requireAtLeast("--warm-up (in ms)", warmUp.toMillis(), 0);
+        requireAtLeast("--rate", rate, 0);
+        requireAtLeast("--key-size", keySize, 4);
+        requireAtLeast("--val-size", valueSize, 0);
+        requireAtLeast("--keys", keys, 1);
+        requireAtLeast("--list-keys", listKeys, 1);
+        requireAtLeast("--watchers", watchers, 1);
+        requireAtLeast("--history", historyRevisions, 1);
         if (keySize < 16 && keys > 1L << (4 * keySize)) {
             throw new IllegalArgumentException(
                     "--keys " + keys + ": too many for keys of " + keySize + " hexadecimal digits");
@@ -120,7 +120,7 @@ record Settings(
                 newSeed);
     }
 
-    private static void atLeast(String option, long value, long minimum) {
+    private static void requireAtLeast(String option, long value, long minimum) {
         if (value < minimum) {
             throw new IllegalArgumentException(option + " " + value + ": expected at least " + minimum);
         }

@@ -19,7 +19,7 @@ final class Sockets implements AutoCloseable {
 
     /// Connections per source address. An address has about 28,000 ephemeral ports, but other sockets need some,
     /// and a closed one stays in TIME_WAIT for a minute.
-    private static final int PER_ADDRESS = 10_000;
+    private static final int SOCKETS_PER_ADDRESS = 10_000;
 
     /// Allows for SYN retransmissions after 1, 3 and 7 seconds while the server's accept queue is full.
     private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
@@ -46,7 +46,7 @@ final class Sockets implements AutoCloseable {
     static Socket connect(String endpoint, int index) throws IOException {
         var server = new InetSocketAddress(
                 InetAddress.getLoopbackAddress(), Connections.parse(endpoint).getPort());
-        byte[] sourceAddress = {127, 0, 0, (byte) (1 + index / PER_ADDRESS)};
+        byte[] sourceAddress = {127, 0, 0, (byte) (1 + index / SOCKETS_PER_ADDRESS)};
         var socket = new Socket();
         try {
             socket.bind(new InetSocketAddress(InetAddress.getByAddress(sourceAddress), 0));

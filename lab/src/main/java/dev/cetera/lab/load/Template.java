@@ -25,12 +25,12 @@ final class Template {
 
     /// Returns the placeholder for the start key.
     static ByteString startPlaceholder(int keySize) {
-        return ByteString.copyFrom(filled(keySize, (byte) 0xfe));
+        return ByteString.copyFrom(filledBytes(keySize, (byte) 0xfe));
     }
 
     /// Returns the placeholder for the exclusive end key.
     static ByteString endPlaceholder(int keySize) {
-        return ByteString.copyFrom(filled(keySize, (byte) 0xfd));
+        return ByteString.copyFrom(filledBytes(keySize, (byte) 0xfd));
     }
 
     /// Creates a template. `encoded` must contain the [#startPlaceholder] and [#endPlaceholder] placeholders wherever
@@ -67,7 +67,7 @@ final class Template {
         }
     }
 
-    private static byte[] filled(int size, byte value) {
+    private static byte[] filledBytes(int size, byte value) {
         byte[] bytes = new byte[size];
         java.util.Arrays.fill(bytes, value);
         return bytes;

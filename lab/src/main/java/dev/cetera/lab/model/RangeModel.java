@@ -23,7 +23,7 @@ final class RangeModel {
         }
         long limit = request.getLimit();
         var results = new ArrayList<>(
-                matches.stream().filter(kv -> passes(request, kv)).toList());
+                matches.stream().filter(kv -> passesFilters(request, kv)).toList());
         boolean sorted = request.getSortOrder() != SortOrder.NONE;
         if (!sorted && limit > 0 && results.size() == matches.size() && !hasFilters(request)) {
             // With a sort target but no sort order, etcd sorts only the first `limit + 1` keys.
@@ -44,7 +44,7 @@ final class RangeModel {
                 || request.getMaxCreateRevision() != 0;
     }
 
-    private static boolean passes(RangeRequest request, KeyValue kv) {
+    private static boolean passesFilters(RangeRequest request, KeyValue kv) {
         return isWithin(request.getMinModRevision(), kv.getModRevision(), request.getMaxModRevision())
                 && isWithin(request.getMinCreateRevision(), kv.getCreateRevision(), request.getMaxCreateRevision());
     }

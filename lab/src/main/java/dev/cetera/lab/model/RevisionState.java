@@ -43,7 +43,7 @@ record RevisionState(
     }
 
     /// Returns the state at a revision between the first and this one.
-    RevisionState at(long target) {
+    RevisionState atRevision(long target) {
         var revisionState = this;
         while (revisionState.revision > target) {
             var predecessor = revisionState.previous;

@@ -87,7 +87,7 @@ public final class State {
 
     /// Returns all key-values at a revision, sorted by key. The model retains compacted revisions.
     public List<KeyValue> keysAt(long revision) {
-        return current.at(revision).keys().values();
+        return current.atRevision(revision).keys().values();
     }
 
     public @Nullable KeyValue get(ByteString key) {
@@ -104,12 +104,12 @@ public final class State {
 
     /// Returns the events of a revision in order, each with its previous key-value.
     public List<Event> eventsOf(long revision) {
-        return current.at(revision).events();
+        return current.atRevision(revision).events();
     }
 
     /// Returns the state at a revision, without compactions or leases.
     public State asOf(long revision) {
-        return new State(current.at(revision), -1, EMPTY.ttls, 0);
+        return new State(current.atRevision(revision), -1, EMPTY.ttls, 0);
     }
 
     /// Returns a fingerprint of all revisions, the compacted revision and the lease IDs. Collisions are very unlikely.
@@ -120,7 +120,7 @@ public final class State {
     /// Returns etcd's HashKV at a revision, given the compacted revision. Returns null if a compacted store has no
     /// live key, because etcd's hash then depends on the compaction's progress.
     public @Nullable Integer hash(long revision, long compactRevisionThen) {
-        return KeysHash.of(current.at(revision), compactRevisionThen);
+        return KeysHash.of(current.atRevision(revision), compactRevisionThen);
     }
 
     // Transitions

@@ -159,7 +159,7 @@ final class TxnModel {
 
     private RangeResponse read(RangeRequest request) {
         long requested = request.getRevision();
-        var source = requested <= 0 ? keys : start.at(requested).keys();
+        var source = requested <= 0 ? keys : start.atRevision(requested).keys();
         return RangeModel.evaluate(source, request, revision());
     }
 
@@ -171,7 +171,7 @@ final class TxnModel {
     private record Path(boolean succeeded, List<RequestOp> ops, List<Path> nested) {}
 
     private Path choosePath(TxnRequest request) {
-        boolean succeeded = request.getCompareList().stream().allMatch(this::holds);
+        boolean succeeded = request.getCompareList().stream().allMatch(this::compareHolds);
         var ops = succeeded ? request.getSuccessList() : request.getFailureList();
         var nested = ops.stream()
                 .filter(RequestOp::hasRequestTxn)
@@ -180,16 +180,17 @@ final class TxnModel {
         return new Path(succeeded, ops, nested);
     }
 
-    private boolean holds(Compare compare) {
+    private boolean compareHolds(Compare compare) {
         var range = KeyRange.of(compare.getKey(), compare.getRangeEnd());
         var matches = keys.between(range.start(), range.end());
         if (matches.isEmpty()) {
-            return compare.getTarget() != Compare.CompareTarget.VALUE && holds(compare, KeyValue.getDefaultInstance());
+            return compare.getTarget() != Compare.CompareTarget.VALUE
+                    && compareHolds(compare, KeyValue.getDefaultInstance());
         }
-        return matches.stream().allMatch(kv -> holds(compare, kv));
+        return matches.stream().allMatch(kv -> compareHolds(compare, kv));
     }
 
-    private static boolean holds(Compare compare, KeyValue kv) {
+    private static boolean compareHolds(Compare compare, KeyValue kv) {
         int order = switch (compare.getTarget()) {
             case VERSION -> Long.compare(kv.getVersion(), compare.getVersion());
             case MOD -> Long.compare(kv.getModRevision(), compare.getModRevision());

@@ -64,7 +64,7 @@ final class AutopilotClients {
         eventQueue.schedule(random.nextInt(world.hasQuota() ? 150 : 400) * EventQueue.MILLISECOND, () -> {
             var process = world.pickRandom(deployment.processes());
             var host = process.host;
-            if (process.serves()) {
+            if (process.isServing()) {
                 int kind = random.nextInt(world.hasQuota() ? 10 : 6);
                 host.schedule(host.incarnation(), 0, () -> send(host, kind));
             }

@@ -36,7 +36,7 @@ record AutopilotCommands(AutopilotWorld world, AutopilotDeployment deployment) {
     }
 
     private void send(Consumer<LocalNode> request) {
-        var serving = deployment.processesWhere(AutopilotProcess::serves);
+        var serving = deployment.processesWhere(AutopilotProcess::isServing);
         if (!serving.isEmpty()) {
             var host = world.pickRandom(serving).host;
             host.schedule(host.incarnation(), 0, () -> request.accept(host.node()));

@@ -128,7 +128,7 @@ final class AutopilotDeployment {
     boolean isComplete() {
         var activeProcesses = processes();
         return activeProcesses.stream().allMatch(process -> {
-            if (!process.serves()) {
+            if (!process.isServing()) {
                 return false;
             }
             var membership = process.host.state().membership();
@@ -151,14 +151,14 @@ final class AutopilotDeployment {
     }
 
     /// Decides whether a process may lose its data or its membership now. Another process always keeps the data.
-    boolean mayLose(AutopilotProcess victim) {
+    boolean mayLoseData(AutopilotProcess victim) {
         return !processesWhere(other -> other != victim && invariants.isIntact(other))
                         .isEmpty()
-                && acceptsRisk(invariants.quorumSurvives(victim, processes().size()));
+                && allowsStep(invariants.quorumSurvives(victim, processes().size()));
     }
 
     /// Decides whether a step is taken, and records it if it may cost the quorum.
-    boolean acceptsRisk(boolean isSafe) {
+    boolean allowsStep(boolean isSafe) {
         if (allowsQuorumLoss && !isSafe) {
             riskQuorum();
         }

@@ -65,7 +65,7 @@ final class AutopilotFaults {
             var victim = random.nextBoolean() ? process : randomProcess();
             eventQueue.schedule(random.nextInt(1 << random.nextInt(20)) * EventQueue.MICROSECOND, () -> inject(victim));
         } else if (!stopped && random.nextInt(oneIn) == 0) {
-            process.host.faults.failSoon(Fault.CRASH, random.nextInt(40));
+            process.host.faults.armDiskFault(Fault.CRASH, random.nextInt(40));
         }
     }
 
@@ -93,8 +93,8 @@ final class AutopilotFaults {
             case BIT_FLIP, BACKEND_HEADER, WAL_LOST -> damage(kind, process);
             case KILL -> host.kill();
             case POWER_LOSS -> host.losePower();
-            case DISK_ERROR -> host.faults.failSoon(Fault.IO_ERROR, random.nextInt(30));
-            case CRASH_IN_WRITE -> host.faults.failSoon(Fault.CRASH, random.nextInt(30));
+            case DISK_ERROR -> host.faults.armDiskFault(Fault.IO_ERROR, random.nextInt(30));
+            case CRASH_IN_WRITE -> host.faults.armDiskFault(Fault.CRASH, random.nextInt(30));
             case DISK_FULL -> host.faults.fillDisk(duration);
             case PAUSE -> host.scheduler.pause(duration);
             case ISOLATE ->
@@ -117,12 +117,12 @@ final class AutopilotFaults {
 
     private static boolean isAllowed(Kind kind, AutopilotProcess process) {
         return switch (kind) {
-            case WIPE, WAL_LOST -> !process.hasProtectedDisk() && process.deployment.mayLose(process);
+            case WIPE, WAL_LOST -> !process.hasProtectedDisk() && process.deployment.mayLoseData(process);
             // A single member that is damaged must keep its directory, too.
             case BIT_FLIP, BACKEND_HEADER ->
                 process.host.isUp()
                         && !process.hasProtectedDisk()
-                        && (process.deployment.mayLose(process) || process.deployment.acceptsRisk(false));
+                        && (process.deployment.mayLoseData(process) || process.deployment.allowsStep(false));
             default -> process.host.isRunning();
         };
     }

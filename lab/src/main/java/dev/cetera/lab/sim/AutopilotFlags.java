@@ -47,7 +47,7 @@ record AutopilotFlags(
     }
 
     /// Returns a copy with the settings that `member add` prints.
-    AutopilotFlags asAdded(Map<String, String> members) {
+    AutopilotFlags afterMemberAdd(Map<String, String> members) {
         return new AutopilotFlags(name, peerUrl, token, members, true, List.of(), forceNewCluster);
     }
 
@@ -90,7 +90,7 @@ record AutopilotFlags(
                         .withRestart(forceNewCluster ? Clustering.Restart.ALONE : Clustering.Restart.AS_MEMBER)
                         .withPreVote(limits.preVote()),
                 Retention.ALL,
-                SimLimits.SHRINKING,
+                SimLimits.SHRINK_POLICY,
                 join.isEmpty() ? commonSettings : commonSettings.with("join", String.join(",", join)));
     }
 }

@@ -97,7 +97,7 @@ final class AutopilotOperator {
             return;
         }
         var step = world.pickRandom(steps);
-        var joining = deployment.processesWhere(process -> process.isEnabled() && !process.serves());
+        var joining = deployment.processesWhere(process -> process.isEnabled() && !process.isServing());
         var process = world.pickRandom(joining.isEmpty() || world.oneIn(2) ? deployment.processes() : joining);
         if (process.isEnabled() && isPossible(step, process)) {
             world.record(process, step.name());
@@ -110,15 +110,15 @@ final class AutopilotOperator {
         boolean isSurvivor = recovery.survivors().contains(process);
         return switch (step) {
             case MEMBER_ADD -> size < MAX_PROCESSES && mayAdd(size + 1);
-            case MEMBER_REMOVE, MEMBER_REPLACE -> isSurvivor && process.serves() && mayRemove(process);
-            case MEMBER_UPDATE -> isSurvivor && process.serves() && deployment.acceptsRisk(size != 2);
+            case MEMBER_REMOVE, MEMBER_REPLACE -> isSurvivor && process.isServing() && mayRemove(process);
+            case MEMBER_UPDATE -> isSurvivor && process.isServing() && deployment.allowsStep(size != 2);
             case MEMBER_PROMOTE -> deployment.members().stream().anyMatch(Member::learner);
-            case MOVE_EMPTY, VOLUME_MISSING, FAILING_DISK -> deployment.mayLose(process);
+            case MOVE_EMPTY, VOLUME_MISSING, FAILING_DISK -> deployment.mayLoseData(process);
             case NO_CREDENTIAL -> world.processes.size() < 2 * MAX_PROCESSES && world.oneIn(3);
             case SCALE_TO_ONE -> size > 1 && isSurvivor && deployment.isComplete();
             case FORCE_NEW_CLUSTER, RESTORE_ALL, RESTORE_ONE ->
                 isSurvivor && deployment.processes().stream().allMatch(AutopilotProcess::isEnabled);
-            case RESTORE_STRAY -> !recovery.survivors().isEmpty() && deployment.mayLose(process);
+            case RESTORE_STRAY -> !recovery.survivors().isEmpty() && deployment.mayLoseData(process);
         };
     }
 
@@ -147,7 +147,7 @@ final class AutopilotOperator {
     // Adding
 
     private boolean mayAdd(int size) {
-        return deployment.acceptsRisk(invariants.quorumSurvives(null, size == 2 ? 1 : size));
+        return deployment.allowsStep(invariants.quorumSurvives(null, size == 2 ? 1 : size));
     }
 
     /// Runs `member add`, and starts the process with the settings that it prints.
@@ -164,7 +164,7 @@ final class AutopilotOperator {
                             .forEach(member -> initialCluster.put(
                                     member.name(), member.peerUrls().getFirst()));
                     initialCluster.put(process.flags().name(), process.flags().peerUrl());
-                    process.configure(process.flags().asAdded(initialCluster));
+                    process.configure(process.flags().afterMemberAdd(initialCluster));
                     procedure.continueWithin(2_000, process::enable);
                 });
     }
@@ -189,7 +189,7 @@ final class AutopilotOperator {
             deployment.riskQuorum();
             return deployment.processes().stream().allMatch(invariants::isIntact);
         }
-        return deployment.mayLose(process);
+        return deployment.mayLoseData(process);
     }
 
     /// Runs `member remove`. The process may be restarted with its directory for a while, and must then stay out.
@@ -236,7 +236,7 @@ final class AutopilotOperator {
     private void scaleDown(AutopilotProcess survivor, List<AutopilotProcess> removed) throws Exception {
         var others = deployment.processesWhere(process -> process != survivor);
         var next = others.isEmpty() ? null : world.pickRandom(others);
-        if (next != null && next.serves() && invariants.isIntact(next) && mayRemove(next)) {
+        if (next != null && next.isServing() && invariants.isIntact(next) && mayRemove(next)) {
             var allRemoved = new ArrayList<>(removed);
             allRemoved.add(next);
             remove(next, () -> {
@@ -299,7 +299,7 @@ final class AutopilotOperator {
         process.replaceDisk(new FakeDisk(world.random.nextLong()));
         procedure.continueWithin(
                 12_000,
-                () -> procedure.await(() -> deployment.mayLose(process), () -> {
+                () -> procedure.await(() -> deployment.mayLoseData(process), () -> {
                     world.record(process, "VOLUME_RETURNS");
                     invariants.onMounted(process, directory);
                     process.replaceDisk(volume);

@@ -128,7 +128,7 @@ final class AutopilotProcess {
         return state == State.RETIRED;
     }
 
-    boolean serves() {
+    boolean isServing() {
         return serving;
     }
 
@@ -233,11 +233,11 @@ final class AutopilotProcess {
         failingDisk = true;
         replacementTimes.clear();
         if (host.isUp()) {
-            findDamageSoon();
+            scheduleCorruptionError();
         }
     }
 
-    private void findDamageSoon() {
+    private void scheduleCorruptionError() {
         host.schedule(
                 host.incarnation(),
                 random.nextInt(500) * EventQueue.MILLISECOND,
@@ -269,12 +269,12 @@ final class AutopilotProcess {
             host.startJoining(joiner);
             witnesses = deployment.processes();
             attemptJoin(joiner);
-            checkReportsWait(joiner);
+            checkWaitIsReported(joiner);
         }
     }
 
     /// [AutopilotClients] checks the same for running members.
-    private void checkReportsWait(Joiner joiner) {
+    private void checkWaitIsReported(Joiner joiner) {
         world.eventQueue.schedule(
                 REPORT_TIMEOUT,
                 () -> ReferenceLog.check(
@@ -313,7 +313,8 @@ final class AutopilotProcess {
     /// Drops the witnesses that are cut off from this process or do not serve. Called after each fault, too.
     void updateWitnesses() {
         witnesses = witnesses.stream()
-                .filter(other -> other.serving && world.network.reaches(host, other.host) && !host.scheduler.isPaused())
+                .filter(other ->
+                        other.serving && world.network.canReach(host, other.host) && !host.scheduler.isPaused())
                 .toList();
     }
 
@@ -325,7 +326,7 @@ final class AutopilotProcess {
         peers.addAll(engine.environment().transport().knownRemotes());
         for (var member : peers) {
             var peer = world.network.hostAt(member.peerUrls().getFirst());
-            if (peer == null || peer == host || !world.network.reaches(host, peer)) {
+            if (peer == null || peer == host || !world.network.canReach(host, peer)) {
                 continue;
             }
             var joiner = peer.joiner();
@@ -393,7 +394,7 @@ final class AutopilotProcess {
             serving = true;
             exitReason = ExitReason.OTHER;
             if (failingDisk) {
-                findDamageSoon();
+                scheduleCorruptionError();
             }
         }
 

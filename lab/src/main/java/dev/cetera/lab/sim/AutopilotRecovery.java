@@ -63,7 +63,7 @@ final class AutopilotRecovery {
         }
         survivor.configure(survivor.flags().withForceNewCluster(true));
         survivor.enable();
-        procedure.await(survivor::serves, () -> {
+        procedure.await(survivor::isServing, () -> {
             if (world.oneIn(2)) {
                 world.record(survivor, "FORCE_LEFT_ON");
             } else {
@@ -85,7 +85,7 @@ final class AutopilotRecovery {
             restore(target, backup, cluster, revision, false);
             target.enable();
         }
-        procedure.await(() -> targets.stream().anyMatch(AutopilotProcess::serves), this::enableAll);
+        procedure.await(() -> targets.stream().anyMatch(AutopilotProcess::isServing), this::enableAll);
     }
 
     /// Restores one member while the others keep running, which is a mistake: it has no quorum in its new cluster.
@@ -95,7 +95,7 @@ final class AutopilotRecovery {
         restore(target, backup, newCluster(deployment.processes()), 0, true);
         procedure.continueWithin(15_000, () -> {
             // A fault may have destroyed it, and the process may be a member again.
-            if (invariants.isStray(target) || deployment.mayLose(target)) {
+            if (invariants.isStray(target) || deployment.mayLoseData(target)) {
                 target.loseDisk();
             }
         });

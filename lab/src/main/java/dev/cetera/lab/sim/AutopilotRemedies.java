@@ -87,7 +87,7 @@ final class AutopilotRemedies {
             process.host.kill();
         }
         for (var member : members) {
-            if (process.serves()
+            if (process.isServing()
                     && member.id() == process.host.memberId()
                     && !member.peerUrls().contains(url)) {
                 // A recovery has interrupted or undone a move.
@@ -100,7 +100,7 @@ final class AutopilotRemedies {
     /// Returns whether the flags name the URL of a member that serves, or are those of the cluster's initial members.
     private boolean canFindCluster(AutopilotFlags flags) {
         return !deployment
-                        .processesWhere(other -> other.serves()
+                        .processesWhere(other -> other.isServing()
                                 && flags.contacts().contains(other.flags().peerUrl()))
                         .isEmpty()
                 || (!flags.existing()

@@ -71,7 +71,7 @@ final class BackendFlip {
         reads.put("leases", BackendFlip::leases);
         reads.put("accounts", machine -> StateChecks.authState(machine.authStore()));
         reads.put("alarms", machine -> machine.alarms().list());
-        reads.put("snapshot", BackendFlip::image);
+        reads.put("snapshot", BackendFlip::snapshotContents);
         for (var read : reads.entrySet()) {
             expected.put(read.getKey(), read.getValue().apply(intact));
         }
@@ -137,7 +137,7 @@ final class BackendFlip {
             try {
                 var actual = read.getValue().apply(machine);
                 check(
-                        Objects.equals(comparable(kind, actual), comparable(kind, expected.get(read.getKey()))),
+                        Objects.equals(normalize(kind, actual), normalize(kind, expected.get(read.getKey()))),
                         () -> description + " serves wrong data as its " + read.getKey() + ": " + actual);
             } catch (IOException e) {
                 requireNamesFile(description, e);
@@ -157,7 +157,7 @@ final class BackendFlip {
     /// Omits the membership rows after a flip in a meta page. The previous commit may have the same index and other
     /// such
     /// rows, because older releases rewrite them while they replay the log.
-    private static @Nullable Object comparable(BoltRegions.Kind kind, @Nullable Object result) {
+    private static @Nullable Object normalize(BoltRegions.Kind kind, @Nullable Object result) {
         if (kind != BoltRegions.Kind.META || !(result instanceof ReplicaConsistency.Digest digest)) {
             return result;
         }
@@ -181,7 +181,7 @@ final class BackendFlip {
     }
 
     /// Returns the contents of the image that the member would send.
-    private static Object image(StateMachine machine) throws IOException {
+    private static Object snapshotContents(StateMachine machine) throws IOException {
         var source = new BackendSnapshotSource(machine.backend().snapshot(), _ -> {}, _ -> {});
         var image = ByteBuffer.allocate(Math.toIntExact(source.size()));
         try {

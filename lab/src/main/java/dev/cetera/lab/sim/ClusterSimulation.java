@@ -206,7 +206,7 @@ public final class ClusterSimulation {
             }
         }
         if (lastStartsLate) {
-            serveWithoutLast();
+            startLastMemberLate();
         }
         workload.start();
         readProbes.start();
@@ -267,7 +267,7 @@ public final class ClusterSimulation {
 
     /// Starts the last initial member only after another one serves. The others form a majority and must not wait
     /// for it.
-    private void serveWithoutLast() throws Exception {
+    private void startLastMemberLate() throws Exception {
         faultSchedule.suspend();
         var last = hosts.getLast();
         finalChecks.await(() -> hosts.stream().anyMatch(host -> host.services() != null)
@@ -379,7 +379,7 @@ public final class ClusterSimulation {
                         .withPreVote(simLimits.preVote())
                         .withChecks(false, simLimits.corruptionCheckNanos()),
                 Retention.ALL,
-                SimLimits.SHRINKING,
+                SimLimits.SHRINK_POLICY,
                 Settings.DEFAULTS
                         .with(
                                 "initial-cluster-release",
@@ -445,7 +445,7 @@ public final class ClusterSimulation {
             boolean known = false;
             for (var other : hosts.subList(0, initialMembers)) {
                 var peer = network.hostAt(Host.peerUrl(other.name));
-                if (peer != null && network.connects(initialMember, peer)) {
+                if (peer != null && network.canCall(initialMember, peer)) {
                     var member = peer.state().membership().member(initialMember.memberId());
                     if (member == null || member.clientUrls().isEmpty()) {
                         return false;
@@ -602,12 +602,12 @@ public final class ClusterSimulation {
         @Override
         public void onMemberRemoved(long id) {
             confChanges++;
-            hosts.stream().filter(Host::isLeader).findFirst().ifPresent(leader -> publishLate(leader, id));
+            hosts.stream().filter(Host::isLeader).findFirst().ifPresent(leader -> publishAfterRemoval(leader, id));
         }
 
         /// Publishes attributes for a removed member. A real publish request can also be committed after a
         /// concurrent removal.
-        private void publishLate(Host leader, long removed) {
+        private void publishAfterRemoval(Host leader, long removed) {
             leader.schedule(leader.incarnation(), 0, () -> {
                 trace.add(leader.name, "receives a publish request for a removed member");
                 var attributes = new Member.Attributes("late", List.of("http://late:1"));

@@ -245,7 +245,7 @@ final class FaultSchedule {
     void beforeSnapshotInstall(Host host) {
         if (!stopped && kinds.contains(Kind.CRASH_IN_INSTALLATION) && random.nextBoolean()) {
             faultCounts.merge(Kind.CRASH_IN_INSTALLATION, 1, Integer::sum);
-            host.faults.failSoon(Fault.CRASH, 1 + random.nextInt(30));
+            host.faults.armDiskFault(Fault.CRASH, 1 + random.nextInt(30));
         }
     }
 
@@ -268,9 +268,9 @@ final class FaultSchedule {
         switch (kind) {
             case POWER_LOSS -> host.losePower();
             case KILL -> host.kill();
-            case CRASH_IN_WRITE -> host.faults.failSoon(Fault.CRASH, 1 + random.nextInt(60));
-            case DISK_ERROR -> host.faults.failSoon(Fault.IO_ERROR, 1 + random.nextInt(60));
-            case SHORT_WRITE -> host.faults.failSoon(Fault.SHORT_WRITE, 1 + random.nextInt(60));
+            case CRASH_IN_WRITE -> host.faults.armDiskFault(Fault.CRASH, 1 + random.nextInt(60));
+            case DISK_ERROR -> host.faults.armDiskFault(Fault.IO_ERROR, 1 + random.nextInt(60));
+            case SHORT_WRITE -> host.faults.armDiskFault(Fault.SHORT_WRITE, 1 + random.nextInt(60));
             case FAILED_SYNC -> host.faults.failNextSync();
             case FULL_DISK -> host.faults.fillDisk(randomDuration(8_000));
             case READ_ERROR -> host.faults.becomeUnreadable();

@@ -31,7 +31,7 @@ public final class FileSimulation {
     private static final byte[] BUCKET = {'b'};
     private static final int PAGE_BYTES = 1024;
     private static final BoltOptions OPTIONS =
-            BoltOptions.DEFAULTS.withPageSize(PAGE_BYTES).withShrinkPolicy(SimLimits.SHRINKING);
+            BoltOptions.DEFAULTS.withPageSize(PAGE_BYTES).withShrinkPolicy(SimLimits.SHRINK_POLICY);
 
     private static final int RESTARTS = 4;
     private static final int COMMITS = 8;
@@ -102,7 +102,7 @@ public final class FileSimulation {
         }
         try (var bolt = open()) {
             changeOnFullDisk(bolt);
-            deleteMost(bolt);
+            deleteMostKeys(bolt);
             shrinkWhileRead(bolt);
             for (int i = 0; i < SHRINK_STEPS_IDLE; i++) {
                 var _ = bolt.shrink();
@@ -141,8 +141,7 @@ public final class FileSimulation {
 
     /// Opens the file and checks that committed data is present and that an interrupted commit is atomic.
     private Bolt open() throws IOException {
-        var bolt =
-                Bolt.openCount(disk, FILE, random.nextInt(PAGE_MAP_ONE_IN) == 0 ? OPTIONS.withPageMapFrom(0) : OPTIONS);
+        var bolt = Bolt.open(disk, FILE, random.nextInt(PAGE_MAP_ONE_IN) == 0 ? OPTIONS.withPageMapFrom(0) : OPTIONS);
         var actual = contents(bolt);
         ReferenceLog.check(
                 actual.equals(committed) || actual.equals(attempted),
@@ -191,7 +190,7 @@ public final class FileSimulation {
         disk.limitCapacity(Long.MAX_VALUE);
     }
 
-    private void deleteMost(Bolt bolt) throws IOException {
+    private void deleteMostKeys(Bolt bolt) throws IOException {
         var remaining = new TreeMap<Integer, Integer>();
         try (var tx = bolt.write()) {
             var bucket = tx.createBucket(BUCKET);

@@ -372,7 +372,7 @@ final class Host implements SimChannel.Target {
         checkReceived(files, opened.machine().backend().committedIndex());
         indexChecks.afterStart(opened.machine());
         visibility.observe(opened.machine().store());
-        faults.started();
+        faults.afterStart();
         engine = opened;
         memberId = opened.state().memberId();
         clusterId = opened.state().clusterId();
@@ -587,7 +587,7 @@ final class Host implements SimChannel.Target {
 
     @Override
     public void schedule(int incarnation, long delayNanos, EventQueue.Action action) {
-        scheduler.soon(incarnation, delayNanos, action);
+        scheduler.schedule(incarnation, delayNanos, action);
     }
 
     /// Runs the checks after a step of one of the engine's stages.

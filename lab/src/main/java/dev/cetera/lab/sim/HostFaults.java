@@ -72,7 +72,7 @@ final class HostFaults {
         return wasFull;
     }
 
-    void failSoon(Fault fault, int operations) {
+    void armDiskFault(Fault fault, int operations) {
         trace.add(host.name, "has a disk that will fail:", fault.name());
         long faultOperation = host.disk().operations() + operations;
         faultAt = Math.min(faultAt, faultOperation);
@@ -164,7 +164,7 @@ final class HostFaults {
         int skipped = random.nextInt(2);
         // Only a write may find the disk full; a sync that does is fatal.
         int operations = fault == Fault.NO_SPACE ? 1 : 1 + random.nextInt(5);
-        host.indexChecks().disk().onNewFile(skipped, () -> failSoon(fault, operations));
+        host.indexChecks().disk().onNewFile(skipped, () -> armDiskFault(fault, operations));
     }
 
     void heal() {
@@ -202,7 +202,7 @@ final class HostFaults {
         return true;
     }
 
-    void started() throws IOException {
+    void afterStart() throws IOException {
         if (corruptFile != null) {
             bitFlips.count(BitFlips.Outcome.HARMLESS);
             corruptFile = null;

@@ -163,7 +163,7 @@ final class HostScheduler {
 
     /// Schedules an action for the given incarnation. It is dropped if that incarnation has ended, and deferred
     /// while the member is paused.
-    void soon(int incarnation, long delayNanos, EventQueue.Action action) {
+    void schedule(int incarnation, long delayNanos, EventQueue.Action action) {
         eventQueue.schedule(
                 delayNanos,
                 () -> runIfAlive(incarnation, () -> {
@@ -174,7 +174,7 @@ final class HostScheduler {
                 }));
     }
 
-    /// Like [#soon], but runs the action immediately.
+    /// Like [#schedule], but runs the action immediately.
     ///
     /// @return false if the incarnation had ended or ends during the action, which then may not have run
     boolean runNow(int incarnation, EventQueue.Action action) throws Exception {
@@ -284,7 +284,7 @@ final class HostScheduler {
                 return;
             }
             if (crashInDefragmentation > 0) {
-                host.faults.failSoon(Fault.CRASH, crashInDefragmentation);
+                host.faults.armDiskFault(Fault.CRASH, crashInDefragmentation);
                 crashInDefragmentation = 0;
             }
             var thread = new SimThread(task);
@@ -293,7 +293,7 @@ final class HostScheduler {
         }
 
         private void stepLater(SimThread thread) {
-            soon(
+            schedule(
                     incarnation,
                     (20 + random.nextInt(random.nextInt(10) == 0 ? 50_000 : 1_000)) * EventQueue.MICROSECOND,
                     () -> {
@@ -324,7 +324,7 @@ final class HostScheduler {
         public void run(Runnable task) {
             SimThread.yieldPoint();
             boolean defragments = "Defragment".equals(currentMethod);
-            soon(
+            schedule(
                     incarnation,
                     (50 + random.nextInt(random.nextInt(10) == 0 ? 200_000 : 2_000)) * EventQueue.MICROSECOND,
                     () -> {

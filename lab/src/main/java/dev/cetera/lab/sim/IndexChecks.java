@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// Checks the files of one member's key index, across restarts. Once a checkpoint is committed, only injected
 /// damage or a received database may cause a rebuild. Confined to the simulation thread.
 final class IndexChecks {
-    private static final IndexLimits UNCACHED = new IndexLimits(3, 1, 1, 0, 1, 1);
+    private static final IndexLimits UNCACHED_LIMITS = new IndexLimits(3, 1, 1, 0, 1, 1);
     private static final long SCRUB_STEP_BYTES = 8 << 10;
 
     /// The intact files that a checkpoint names.
@@ -228,7 +228,7 @@ final class IndexChecks {
 
     private static @Nullable Runs runs(FakeDisk disk, ByteString checkpoint) throws IOException {
         var probe = new IndexDisk(disk, _ -> {});
-        var index = KeyIndex.inspect(new IndexDirectory(probe, Host.INDEX, UNCACHED), checkpoint);
+        var index = KeyIndex.inspect(new IndexDirectory(probe, Host.INDEX, UNCACHED_LIMITS), checkpoint);
         if (index == null) {
             return null;
         }

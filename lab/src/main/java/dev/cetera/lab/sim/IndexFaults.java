@@ -76,7 +76,7 @@ final class IndexFaults {
                 disk.put(Host.BACKEND, olderBackend);
             }
             case FOREIGN_COMMIT -> {
-                try (var bolt = Bolt.openCount(disk, Host.BACKEND, BoltOptions.DEFAULTS);
+                try (var bolt = Bolt.open(disk, Host.BACKEND, BoltOptions.DEFAULTS);
                         var tx = bolt.write()) {
                     tx.commit();
                 }

@@ -101,7 +101,7 @@ final class LeakChecks {
                     + streams + " streams";
         }
         long eventBytes = watchDispatcher.inFlightBytes();
-        long responseBytes = simEndpoints.channelTo(host).unsent();
+        long responseBytes = simEndpoints.channelTo(host).unsentBytes();
         if (eventBytes != 0 || responseBytes != 0) {
             return host + " still counts " + eventBytes + " bytes of events in flight, and " + responseBytes
                     + " of responses";

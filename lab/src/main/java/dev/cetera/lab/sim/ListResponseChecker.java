@@ -31,22 +31,22 @@ final class ListResponseChecker {
         return switch (response) {
             case MemberListResponse list -> {
                 var ids = list.getMembersList().stream().map(Member::getID).collect(Collectors.toSet());
-                yield referenceLog.wasEver((members, _) -> members.equals(ids));
+                yield referenceLog.anyStateMatches((members, _) -> members.equals(ids));
             }
             case AuthUserListResponse list -> {
                 var names = Set.copyOf(list.getUsersList());
-                yield referenceLog.wasEver(
+                yield referenceLog.anyStateMatches(
                         (_, authModel) -> authModel.users().keySet().equals(names));
             }
             case AuthUserGetResponse user -> {
                 var name = ((AuthUserGetRequest) request).getName();
                 var roles = Set.copyOf(user.getRolesList());
-                yield referenceLog.wasEver(
+                yield referenceLog.anyStateMatches(
                         (_, authModel) -> roles.equals(authModel.users().get(name)));
             }
             case AuthRoleGetResponse role -> {
                 var name = ((AuthRoleGetRequest) request).getRole();
-                yield referenceLog.wasEver((_, authModel) ->
+                yield referenceLog.anyStateMatches((_, authModel) ->
                         role.getPermList().equals(authModel.roles().get(name)));
             }
             default -> true;

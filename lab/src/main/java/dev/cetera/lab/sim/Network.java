@@ -188,12 +188,12 @@ final class Network {
     }
 
     /// Returns whether a request and its response would get through now.
-    boolean connects(Host source, Host other) {
-        return other.isUp() && reaches(source, other);
+    boolean canCall(Host source, Host other) {
+        return other.isUp() && canReach(source, other);
     }
 
-    /// Like [#connects], but `other` may also be waiting to join a cluster.
-    boolean reaches(Host source, Host other) {
+    /// Like [#canCall], but `other` may also be waiting to join a cluster.
+    boolean canReach(Host source, Host other) {
         return other.isRunning()
                 && !other.scheduler.isPaused()
                 && !route(source, other).cut
@@ -422,7 +422,7 @@ final class Network {
         @Override
         public OptionalLong activeSince(long member) {
             var to = find(member);
-            return to == null || !connects(sender, to) || to.memberId() != member
+            return to == null || !canCall(sender, to) || to.memberId() != member
                     ? OptionalLong.empty()
                     : OptionalLong.of(sender.clock.nanosAt(route(sender, to).openSince));
         }

@@ -251,7 +251,7 @@ final class ReferenceLog {
     }
 
     /// Returns whether the predicate held for the members and auth state after any entry.
-    boolean wasEver(BiPredicate<Set<Long>, AuthModel> predicate) {
+    boolean anyStateMatches(BiPredicate<Set<Long>, AuthModel> predicate) {
         return appliedStates.stream()
                 .anyMatch(appliedState -> predicate.test(appliedState.members(), appliedState.authState()));
     }
@@ -572,7 +572,7 @@ final class ReferenceLog {
         var newLearners = new TreeSet<>(learners);
         switch (change.type()) {
             case ADD_NODE, ADD_LEARNER -> {
-                if (context(change).has("isPromote")) {
+                if (parseContext(change).has("isPromote")) {
                     promotions += newLearners.remove(change.nodeId()) ? 1 : 0;
                     break;
                 }
@@ -617,13 +617,13 @@ final class ReferenceLog {
         }
     }
 
-    private static JsonObject context(ConfChange change) {
+    private static JsonObject parseContext(ConfChange change) {
         return JsonParser.parseString(new String(change.context(), StandardCharsets.UTF_8))
                 .getAsJsonObject();
     }
 
     private static List<String> peerUrls(ConfChange change) {
-        return context(change).getAsJsonArray("peerURLs").asList().stream()
+        return parseContext(change).getAsJsonArray("peerURLs").asList().stream()
                 .map(JsonElement::getAsString)
                 .toList();
     }

@@ -281,7 +281,7 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     /// Updates the member's count of unsent response bytes for this connection.
     void addUnsentBytes(int delta) {
         if (channel.target().incarnation() == incarnation) {
-            channel.unsent(delta);
+            channel.unsentBytes(delta);
         }
     }
 

@@ -106,7 +106,7 @@ final class SimChannel extends Channel {
     }
 
     /// Returns the member's count of unsent response bytes.
-    long unsent() {
+    long unsentBytes() {
         return unsentBytes;
     }
 
@@ -140,7 +140,7 @@ final class SimChannel extends Channel {
         calls.remove(call);
     }
 
-    void unsent(int delta) {
+    void unsentBytes(int delta) {
         unsentBytes += delta;
     }
 

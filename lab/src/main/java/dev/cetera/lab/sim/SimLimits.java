@@ -42,7 +42,7 @@ record SimLimits(
         long corruptionCheckNanos) {
     /// A shrink policy for files of a few pages, so that they shrink repeatedly: one free page triggers it, a
     /// commit moves one page, and truncation takes several steps.
-    static final ShrinkPolicy SHRINKING = new ShrinkPolicy(4096, 0, 4096, 8 * 4096);
+    static final ShrinkPolicy SHRINK_POLICY = new ShrinkPolicy(4096, 0, 4096, 8 * 4096);
 
     private static final int SMALL_PAGE = 1024;
 
@@ -135,7 +135,7 @@ record SimLimits(
         var file = Path.of("/db");
         try {
             var options = BoltOptions.DEFAULTS.withPageSize(SMALL_PAGE).withPageMapFrom(0);
-            try (var bolt = Bolt.openCount(scratchDisk, file, options);
+            try (var bolt = Bolt.open(scratchDisk, file, options);
                     var tx = bolt.write()) {
                 tx.commit();
             }

@@ -65,7 +65,7 @@ final class SimPeerClient implements PeerClient {
         sender.schedule(
                 incarnation, TIMEOUT, () -> result.completeExceptionally(new PeerException("no answer from " + url)));
         var peer = network.hostAt(url);
-        if (peer == null || !network.reaches(sender, peer)) {
+        if (peer == null || !network.canReach(sender, peer)) {
             return result;
         }
         int targetIncarnation = peer.incarnation();
@@ -80,7 +80,7 @@ final class SimPeerClient implements PeerClient {
     /// Sends a request synchronously. A starting member blocks on the response, so no simulation time can pass.
     private <T> CompletableFuture<T> sendSynchronously(String url, PeerRequest<T> peerRequest) {
         var peer = network.hostAt(url);
-        if (peer == null || peer == sender || !network.connects(sender, peer)) {
+        if (peer == null || peer == sender || !network.canCall(sender, peer)) {
             return CompletableFuture.failedFuture(new PeerException("no answer from " + url));
         }
         var response = new CompletableFuture<T>();
@@ -90,7 +90,7 @@ final class SimPeerClient implements PeerClient {
 
     private <T> void sendResponse(
             Host peer, CompletableFuture<T> result, @Nullable T value, @Nullable Throwable error) {
-        if (!network.reaches(peer, sender)) {
+        if (!network.canReach(peer, sender)) {
             return;
         }
         sender.schedule(incarnation, network.delay(peer, sender), () -> {
@@ -154,7 +154,7 @@ final class SimPeerClient implements PeerClient {
                 leader.peerUrls().getFirst(),
                 (peer, response) -> peer.engine()
                         .tasks()
-                        .caughtUp(callbackFor(
+                        .awaitApplied(callbackFor(
                                 response,
                                 _ -> response.complete(
                                         peer.engine().tasks().leaseRouter().localTimeToLive(request)))));

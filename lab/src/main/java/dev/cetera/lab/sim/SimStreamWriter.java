@@ -223,7 +223,7 @@ final class SimStreamWriter implements DirectConnection {
             if (chunksUntilPause-- == 0) {
                 client.scheduleOnServer(random.nextLong(MAX_PAUSE), this::resume);
             } else {
-                source.dependent(1 + random.nextInt(chunksUntilPause < 0 ? MAX_CHUNK_BYTES : SMALL_CHUNK_BYTES), this);
+                source.nextChunk(1 + random.nextInt(chunksUntilPause < 0 ? MAX_CHUNK_BYTES : SMALL_CHUNK_BYTES), this);
             }
         }
 

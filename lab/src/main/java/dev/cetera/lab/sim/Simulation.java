@@ -290,7 +290,7 @@ public final class Simulation {
                 1_500_000,
                 Clustering.DEFAULTS.withRestart(restart),
                 Retention.ALL,
-                SimLimits.SHRINKING,
+                SimLimits.SHRINK_POLICY,
                 Settings.DEFAULTS);
     }
 

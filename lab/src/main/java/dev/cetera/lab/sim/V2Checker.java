@@ -29,7 +29,7 @@ final class V2Checker {
     private long acknowledgedIndex;
 
     /// Returns the index of the last watched event.
-    long watched() {
+    long lastWatchedIndex() {
         return filesAt.lastKey();
     }
 
@@ -39,19 +39,19 @@ final class V2Checker {
     }
 
     String valueOr(String key, String defaultValue) {
-        return files(watched()).getOrDefault(key, defaultValue);
+        return files(lastWatchedIndex()).getOrDefault(key, defaultValue);
     }
 
     private Map<String, String> files(long index) {
         return filesAt.floorEntry(index).getValue();
     }
 
-    void watched(V2Event event) {
+    void lastWatchedIndex(V2Event event) {
         var node = event.node();
         long index = node.modifiedIndex();
         var files = new TreeMap<>(files(index));
         var previous = event.previous() == null ? null : event.previous().value();
-        require(index > watched(), "the watch went back to " + event);
+        require(index > lastWatchedIndex(), "the watch went back to " + event);
         require(Objects.equals(previous, files.get(node.key())), "the watch skipped an event before " + event);
         if (node.value() == null) {
             files.keySet().removeIf(key -> key.equals(node.key()) || key.startsWith(node.key() + "/"));

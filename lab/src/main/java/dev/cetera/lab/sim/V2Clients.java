@@ -94,7 +94,8 @@ final class V2Clients {
 
     private Watch openWatch(Host host) {
         try {
-            var watcher = host.node().v2().store().watch(V2Store.KEYS_PREFIX, true, true, checker.watched() + 1);
+            var watcher =
+                    host.node().v2().store().watch(V2Store.KEYS_PREFIX, true, true, checker.lastWatchedIndex() + 1);
             var opened = new Watch(host, host.incarnation(), watcher);
             watch = opened;
             drain(opened);
@@ -106,7 +107,7 @@ final class V2Clients {
 
     private void drain(Watch source) {
         for (var event = source.watcher.poll(); event != null; event = source.watcher.poll()) {
-            checker.watched(event);
+            checker.lastWatchedIndex(event);
         }
     }
 

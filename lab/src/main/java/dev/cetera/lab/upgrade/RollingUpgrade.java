@@ -58,7 +58,7 @@ final class RollingUpgrade {
             writers.add(new GapWriter(members, 0, Routing.ROUND_ROBIN));
             var _ = awaitPutsAndTakeGaps(); // warm-up
             var leader = cluster.leader();
-            var followers = cluster.others(leader);
+            var followers = cluster.membersExcept(leader);
             restart(followers.getFirst(), to);
             if (mixedLeader == MixedLeader.NEW) {
                 // etcd 3.2 has no MoveLeader, but a stopping leader transfers to the member that has been connected

@@ -94,7 +94,7 @@ final class Client {
             case DELETE -> call(target, KVGrpc.getDeleteRangeMethod(), requests.delete());
             case TXN -> call(target, KVGrpc.getTxnMethod(), plan.txns().next());
             case RANGE -> call(target, KVGrpc.getRangeMethod(), requests.range());
-            case COUNT -> incrementCounter(target, plan.keys().counter());
+            case COUNT -> incrementCounter(target, plan.keys().counterKey());
             case COMPACT -> call(target, KVGrpc.getCompactMethod(), requests.compaction());
             case GRANT -> call(target, LeaseGrpc.getLeaseGrantMethod(), requests.grant());
             case TIME_TO_LIVE -> call(target, LeaseGrpc.getLeaseTimeToLiveMethod(), requests.timeToLive());

@@ -58,7 +58,7 @@ final class Keyspace {
         };
     }
 
-    ByteString counter() {
+    ByteString counterKey() {
         return ByteString.copyFromUtf8("counter/" + random.nextInt(profile.counters()));
     }
 
@@ -76,7 +76,7 @@ final class Keyspace {
     Range randomRange() {
         return switch (random.nextInt(10)) {
             case 0, 1 -> new Range(UNBOUNDED, UNBOUNDED);
-            case 2 -> new Range(counter(), ByteString.EMPTY);
+            case 2 -> new Range(counterKey(), ByteString.EMPTY);
             case 3 -> new Range(PREFIX, PREFIX_END);
             default -> writableRange();
         };

@@ -26,7 +26,7 @@ final class TxnGenerator {
     /// The server's limit on operations per transaction.
     private static final int MAX_OPS = 128;
 
-    private static final CompareResult[] RESULTS = {
+    private static final CompareResult[] COMPARE_RESULTS = {
         CompareResult.EQUAL, CompareResult.GREATER, CompareResult.LESS, CompareResult.NOT_EQUAL
     };
 
@@ -233,11 +233,12 @@ final class TxnGenerator {
         var compare = Compare.newBuilder()
                 .setKey(range.key())
                 .setRangeEnd(range.end())
-                .setResult(RESULTS[random.nextInt(RESULTS.length)]);
+                .setResult(COMPARE_RESULTS[random.nextInt(COMPARE_RESULTS.length)]);
         switch (random.nextInt(5)) {
-            case 0 -> compare.setTarget(CompareTarget.VERSION).setVersion(near(observed.getVersion()));
-            case 1 -> compare.setTarget(CompareTarget.CREATE).setCreateRevision(near(observed.getCreateRevision()));
-            case 2 -> compare.setTarget(CompareTarget.MOD).setModRevision(near(observed.getModRevision()));
+            case 0 -> compare.setTarget(CompareTarget.VERSION).setVersion(randomNear(observed.getVersion()));
+            case 1 ->
+                compare.setTarget(CompareTarget.CREATE).setCreateRevision(randomNear(observed.getCreateRevision()));
+            case 2 -> compare.setTarget(CompareTarget.MOD).setModRevision(randomNear(observed.getModRevision()));
             case 3 -> compare.setTarget(CompareTarget.VALUE).setValue(keys.compareValue(observed.getValue()));
             default ->
                 compare.setTarget(CompareTarget.LEASE)
@@ -246,7 +247,7 @@ final class TxnGenerator {
         return compare.build();
     }
 
-    private long near(long value) {
+    private long randomNear(long value) {
         return Math.max(0, value + random.nextInt(3) - 1);
     }
 }

@@ -134,11 +134,11 @@ final class WatchClient {
         if (mode == Mode.ALL_EVENTS) {
             actOnAllEventsStream(current, choice);
         } else {
-            act(current, choice);
+            performAction(current, choice);
         }
     }
 
-    private void act(Stream current, int choice) {
+    private void performAction(Stream current, int choice) {
         switch (choice) {
             case 0, 1, 2 -> current.cancel(watches.get(context.random().nextInt(watches.size())));
             case 3, 4, 5, 6 -> current.requestProgress();

@@ -3,8 +3,8 @@ package dev.cetera.lab.campaign;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
 import dev.cetera.testkit.Seeds;
+import dev.cetera.testkit.TestScope;
 import java.time.Duration;
 import java.util.Set;
 import java.util.stream.LongStream;
@@ -23,7 +23,7 @@ class CampaignTest {
     private static final long SEED = 18;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     static Stream<Arguments> rounds() {
         return LongStream.of(Seeds.of(SEED))
@@ -42,7 +42,7 @@ class CampaignTest {
                         Duration.ofSeconds(seconds),
                         Duration.ofSeconds(1),
                         seed,
-                        evidence.directory(),
+                        scope.directory(),
                         // No disk or clock faults: they need a mount and an uncommon package.
                         Set.of(),
                         Settings.FileRetention.DELETED),

@@ -125,7 +125,7 @@ class ClientApiTest extends SharedMemberFixture {
 
     @Test
     void authApiManagesUsersRolesAndPermissions() throws Exception {
-        var anonymous = evidence.closing(Client.connect(startDedicatedMember().endpoint()));
+        var anonymous = scope.closing(Client.connect(startDedicatedMember().endpoint()));
         var auth = anonymous.auth();
         auth.addUser("root", "secret");
         auth.addUser("eve", "first");
@@ -169,7 +169,7 @@ class ClientApiTest extends SharedMemberFixture {
 
     @Test
     void oversizedRequestFailsWithRequestTooLarge() {
-        var largeSendClient = evidence.closing(Client.builder()
+        var largeSendClient = scope.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .maxSendBytes(3 << 20)
                 .connect());

@@ -18,8 +18,8 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
 import dev.cetera.testkit.Seeds;
+import dev.cetera.testkit.TestScope;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -49,7 +49,7 @@ class ClientUnderFaultsTest {
     private static final Key GUARDED = Key.of("guarded");
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     static long[] ceteraSeeds() {
         return Seeds.of(1);
@@ -72,7 +72,7 @@ class ClientUnderFaultsTest {
     }
 
     private void runWithFaults(Program program, long seed) throws Exception {
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 3));
+        var cluster = scope.closing(Cluster.of(scope.directory(), 3));
         cluster.start(List.of(program, program, program));
         var stop = new AtomicBoolean();
         var failures = new CopyOnWriteArrayList<Throwable>();
@@ -137,7 +137,7 @@ class ClientUnderFaultsTest {
     }
 
     private Client client(Cluster cluster) {
-        return evidence.closing(Client.builder()
+        return scope.closing(Client.builder()
                 .endpoints(cluster.members().stream().map(Member::endpoint).toList())
                 .keepAlive(Duration.ofMillis(500), Duration.ofSeconds(1))
                 .dialTimeout(TIMEOUT)

@@ -10,7 +10,7 @@ import dev.cetera.embed.Cetera;
 import dev.cetera.embed.MemberBuilder;
 import dev.cetera.embed.MemberBuilder.Release;
 import dev.cetera.lab.cluster.Ports;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.time.Duration;
@@ -24,12 +24,12 @@ class EmbeddedMemberTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void theExampleOfTheDocumentationWorksAndKeepsItsData() throws Exception {
         var config = Config.ofFlags(
-                "--data-dir=" + evidence.directory().resolve("app.etcd"),
+                "--data-dir=" + scope.directory().resolve("app.etcd"),
                 "--listen-peer-urls=http://127.0.0.1:0",
                 "--listen-client-urls=http://127.0.0.1:0",
                 "--advertise-client-urls=http://127.0.0.1:0");
@@ -61,7 +61,7 @@ class EmbeddedMemberTest {
         var peerUrls = new TreeMap<String, URI>();
         var reservedPorts = new ArrayList<ServerSocket>();
         for (var name : List.of("a", "b", "c")) {
-            reservedPorts.add(evidence.closing(Ports.reserve()));
+            reservedPorts.add(scope.closing(Ports.reserve()));
             peerUrls.put(
                     name,
                     URI.create("http://127.0.0.1:" + reservedPorts.getLast().getLocalPort()));
@@ -71,7 +71,7 @@ class EmbeddedMemberTest {
             var builder = onFreePorts(name).peerUrls(peerUrls.get(name)).release(Release.LATEST);
             peerUrls.forEach(builder::initialMember);
             reservedPorts.removeFirst().close();
-            members.add(evidence.closing(builder.start(Throwable::printStackTrace)));
+            members.add(scope.closing(builder.start(Throwable::printStackTrace)));
         }
         var clients = new ArrayList<Client>();
         for (var member : members) {
@@ -89,8 +89,8 @@ class EmbeddedMemberTest {
 
     @Test
     void twoMembersOfOneJvmShareNeitherDataNorADirectory() throws Exception {
-        var first = clientOf(evidence.closing(onFreePorts("a").start(Throwable::printStackTrace)));
-        var second = clientOf(evidence.closing(onFreePorts("b").start(Throwable::printStackTrace)));
+        var first = clientOf(scope.closing(onFreePorts("a").start(Throwable::printStackTrace)));
+        var second = clientOf(scope.closing(onFreePorts("b").start(Throwable::printStackTrace)));
 
         assertThatIOException()
                 .isThrownBy(() -> onFreePorts("a").start(Throwable::printStackTrace))
@@ -104,14 +104,14 @@ class EmbeddedMemberTest {
         var anyPort = URI.create("http://127.0.0.1:0");
         return Cetera.builder()
                 .name(name)
-                .dataDir(evidence.directory().resolve(name))
+                .dataDir(scope.directory().resolve(name))
                 .clientUrls(anyPort)
                 .peerUrls(anyPort);
     }
 
     private Client clientOf(Cetera member) throws Exception {
         member.awaitServing(TIMEOUT.toMillis());
-        return evidence.closing(Client.connect(
+        return scope.closing(Client.connect(
                 "http://127.0.0.1:" + member.clientAddresses().getFirst().getPort()));
     }
 }

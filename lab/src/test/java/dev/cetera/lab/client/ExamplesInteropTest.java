@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.FileSystems;
@@ -54,7 +54,7 @@ class ExamplesInteropTest {
             : List.of("client", "junit", "server", "spring-boot-starter");
 
     @RegisterExtension
-    static final Evidence evidence = new Evidence();
+    static final TestScope scope = new TestScope();
 
     @BeforeAll
     static void publish() throws Exception {
@@ -145,7 +145,7 @@ class ExamplesInteropTest {
     }
 
     @Test
-    void theSpringApplicationServes() throws Exception {
+    void springBootExampleBuildsAndPassesItsTest() throws Exception {
         var project = example("spring-boot");
         // The manual's application is compiled along, in a package that the example does not scan.
         var documented = DocumentedProjectsTest.firstBlock("spring-boot.md", "java");
@@ -187,7 +187,7 @@ class ExamplesInteropTest {
     }
 
     private static Path workPath(String name) {
-        return evidence.directory().resolve(name);
+        return scope.directory().resolve(name);
     }
 
     private static Path deployed(String name, String suffix) throws IOException {
@@ -237,7 +237,7 @@ class ExamplesInteropTest {
             throws IOException, InterruptedException {
         var command = new ArrayList<>(List.of("mvn", "-B", "-ntp", "-Dmaven.repo.local=" + workPath("local")));
         command.addAll(List.of(arguments));
-        var log = Files.createTempFile(evidence.directory(), "maven-", ".log");
+        var log = Files.createTempFile(scope.directory(), "maven-", ".log");
         var builder = new ProcessBuilder(command)
                 .directory(project.toFile())
                 .redirectErrorStream(true)

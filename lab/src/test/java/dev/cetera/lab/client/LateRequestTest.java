@@ -15,7 +15,7 @@ import dev.cetera.client.concurrency.Mutex;
 import dev.cetera.client.concurrency.Session;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.net.URI;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -30,21 +30,21 @@ class LateRequestTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private Member startMember(Program program) throws Exception {
-        var member = evidence.closing(Member.create(evidence.directory(), "solo"));
+        var member = scope.closing(Member.create(scope.directory(), "solo"));
         member.start(program);
         return member;
     }
 
     private StallingProxy proxyFor(Member member) throws Exception {
-        return evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
+        return scope.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
     }
 
     /// Returns a client that detects a stalled connection quickly.
     private Client connectThrough(StallingProxy proxy) {
-        return evidence.closing(Client.builder()
+        return scope.closing(Client.builder()
                 .endpoints(proxy.endpoint())
                 .keepAlive(Duration.ofMillis(500), Duration.ofSeconds(1))
                 .dialTimeout(TIMEOUT)
@@ -66,7 +66,7 @@ class LateRequestTest {
         var member = startMember(program);
         var proxy = proxyFor(member);
         var client = connectThrough(proxy);
-        var direct = evidence.closing(Client.connect(member.endpoint()));
+        var direct = scope.closing(Client.connect(member.endpoint()));
         try (var session = Session.open(client, TIMEOUT)) {
             var mutex = new Mutex(session, "m");
             mutex.lock().unlock(); // warm-up, so that the next request creates the lock key
@@ -91,7 +91,7 @@ class LateRequestTest {
         var member = startMember(Program.underTest());
         var proxy = proxyFor(member);
         var client = connectThrough(proxy);
-        var direct = evidence.closing(Client.connect(member.endpoint()));
+        var direct = scope.closing(Client.connect(member.endpoint()));
         try (var session = Session.open(client, TIMEOUT)) {
             var election = new Election("e");
             var leader = election.campaign(session, Value.of("1"));
@@ -108,7 +108,7 @@ class LateRequestTest {
         var member = startMember(Program.underTest());
         var proxy = proxyFor(member);
         var client = connectThrough(proxy);
-        var direct = evidence.closing(Client.connect(member.endpoint()));
+        var direct = scope.closing(Client.connect(member.endpoint()));
         try (var owner = Session.open(direct, TIMEOUT);
                 var waiter = Session.open(client, TIMEOUT)) {
             var held = new Mutex(owner, "m").lock();
@@ -130,7 +130,7 @@ class LateRequestTest {
         var member = startMember(Program.underTest());
         var proxy = proxyFor(member);
         var client = connectThrough(proxy);
-        var direct = evidence.closing(Client.connect(member.endpoint()));
+        var direct = scope.closing(Client.connect(member.endpoint()));
         try (var firstSession = Session.open(client, TIMEOUT);
                 var secondSession = Session.open(direct, TIMEOUT)) {
             var future = CompletableFuture.runAsync(() -> new DoubleBarrier(firstSession, "d", 2).enter());
@@ -147,7 +147,7 @@ class LateRequestTest {
     void timedOutWriteHasUnknownOutcomeAndMayApplyLater() throws Exception {
         var member = startMember(Program.underTest());
         var proxy = proxyFor(member);
-        var client = evidence.closing(Client.builder()
+        var client = scope.closing(Client.builder()
                 .endpoints(proxy.endpoint())
                 .dialTimeout(TIMEOUT)
                 .waitUntilConnected()

@@ -22,7 +22,7 @@ import dev.cetera.lab.proxy.Conditions;
 import dev.cetera.lab.proxy.Network;
 import dev.cetera.net.EventLoops;
 import dev.cetera.proxy.grpc.GrpcProxy;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -47,7 +47,7 @@ class LeaderlessMemberInteropTest {
     private static final String PREFIX = "watched/by/every/member/";
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private final Network network = new Network();
     private final List<Throwable> proxyFailures = new CopyOnWriteArrayList<>();
@@ -62,13 +62,12 @@ class LeaderlessMemberInteropTest {
     @MethodSource("programs")
     void callsAndStreamsFailOverFromALeaderlessMember(String name) throws Exception {
         var program = Program.underTest(name);
-        var cluster =
-                evidence.closing(Cluster.withProxies(evidence.closing(network), evidence.directory(), 3, List.of()));
+        var cluster = scope.closing(Cluster.withProxies(scope.closing(network), scope.directory(), 3, List.of()));
         cluster.start(List.of(program, program, program)).registerIds(network);
         var leader = cluster.leader();
-        var victim = cluster.others(leader).getFirst();
+        var victim = cluster.membersExcept(leader).getFirst();
         long victimId = cluster.status(victim).getHeader().getMemberId();
-        var endpoints = Stream.concat(Stream.of(victim), cluster.others(victim).stream())
+        var endpoints = Stream.concat(Stream.of(victim), cluster.membersExcept(victim).stream())
                 .map(Member::endpoint)
                 .toList();
         enableAuth(leader);
@@ -80,8 +79,8 @@ class LeaderlessMemberInteropTest {
         var watchedKvs = new CopyOnWriteArrayList<KeyValue>();
         watch(client, PREFIX, watchedKvs).created().join();
         var proxyWatchedKvs = watchThroughProxy(proxied, victimId);
-        var session = evidence.closing(Session.open(client, Duration.ofSeconds(15)));
-        var holder = evidence.closing(Session.open(majority, TIMEOUT));
+        var session = scope.closing(Session.open(client, Duration.ofSeconds(15)));
+        var holder = scope.closing(Session.open(majority, TIMEOUT));
         var held = new Mutex(holder, "lock").lock();
         var locked = CompletableFuture.runAsync(
                 () -> new Mutex(session, "lock").lock().close(), Thread::startVirtualThread);
@@ -180,7 +179,8 @@ class LeaderlessMemberInteropTest {
     }
 
     private void isolate(Cluster cluster, Member member) {
-        cluster.others(member).forEach(other -> network.setBetween(member.name(), other.name(), Conditions.SILENT));
+        cluster.membersExcept(member)
+                .forEach(other -> network.setBetween(member.name(), other.name(), Conditions.SILENT));
     }
 
     private static void enableAuth(Member member) {
@@ -194,7 +194,7 @@ class LeaderlessMemberInteropTest {
     }
 
     private Client connect(List<String> endpoints) {
-        return evidence.closing(Client.builder()
+        return scope.closing(Client.builder()
                 .endpoints(endpoints)
                 .login("root", "secret")
                 .dialTimeout(TIMEOUT)
@@ -204,8 +204,8 @@ class LeaderlessMemberInteropTest {
 
     private String startProxy(List<String> endpoints) throws IOException {
         var command = (CommandLine.Outcome.Proxy) CommandLine.read(List.of("grpc-proxy", "start"), Map.of());
-        var proxy = evidence.closing(new GrpcProxy(
-                evidence.closing(EventLoops.forProxy()),
+        var proxy = scope.closing(new GrpcProxy(
+                scope.closing(EventLoops.forProxy()),
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 endpoints,
                 command.settings(),

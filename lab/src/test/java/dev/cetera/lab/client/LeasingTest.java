@@ -21,7 +21,7 @@ import dev.cetera.client.leasing.Leasing;
 import dev.cetera.client.leasing.LeasingOption;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -48,12 +48,12 @@ class LeasingTest {
     private static final Key K = Key.of("k");
 
     @RegisterExtension
-    static final Evidence EVIDENCE = new Evidence();
+    static final TestScope SCOPE = new TestScope();
 
     private static final Map<Server, Member> SHARED = new EnumMap<>(Server.class);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     /// The server implementation.
     enum Server {
@@ -66,14 +66,14 @@ class LeasingTest {
     }
 
     private Member startMember(Server server) throws IOException, InterruptedException {
-        return evidence.closing(Member.create(evidence.directory(), "solo")).start(server.program());
+        return scope.closing(Member.create(scope.directory(), "solo")).start(server.program());
     }
 
     /// Returns an emptied member that is shared by the tests that leave it running.
     private Member sharedMember(Server server) throws IOException, InterruptedException {
         var member = SHARED.get(server);
         if (member == null) {
-            member = EVIDENCE.closing(Member.create(EVIDENCE.directory(), "shared-" + server))
+            member = SCOPE.closing(Member.create(SCOPE.directory(), "shared-" + server))
                     .start(server.program());
             SHARED.put(server, member);
         }
@@ -82,11 +82,11 @@ class LeasingTest {
     }
 
     private Client client(Member member) {
-        return evidence.closing(Client.connect(member.endpoint()));
+        return scope.closing(Client.connect(member.endpoint()));
     }
 
     private Leasing leasing(Client client) {
-        return evidence.closing(Leasing.open(client, "leasing/"));
+        return scope.closing(Leasing.open(client, "leasing/"));
     }
 
     private static String text(KV kv, String key) {
@@ -247,8 +247,7 @@ class LeasingTest {
         long lease = client.lease().grant(TIMEOUT).id();
         var attached = PutOption.DEFAULTS.withLease(lease);
         long first = client.kv().put(K, Value.of("v"), attached).header().revision();
-        var leasing =
-                evidence.closing(Leasing.open(client, Key.of("leasing/"), LeasingOption.DEFAULTS.withMostKeys(2)));
+        var leasing = scope.closing(Leasing.open(client, Key.of("leasing/"), LeasingOption.DEFAULTS.withMostKeys(2)));
         var kv = leasing.kv();
         assertThat(text(kv, "k")).isEqualTo("v");
         assertThat(leasing.size()).isZero();
@@ -278,14 +277,14 @@ class LeasingTest {
     void partitionedOwnerStopsServingBeforeOthersMayWrite(Server server) throws Exception {
         var member = sharedMember(server);
         var proxy =
-                evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
+                scope.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
         // The client reconnects only after the lease has expired.
-        var partitioned = evidence.closing(Client.builder()
+        var partitioned = scope.closing(Client.builder()
                 .endpoints(proxy.endpoint())
                 .keepAlive(Duration.ofSeconds(2), Duration.ofSeconds(2))
                 .connect());
         var ttl = LeasingOption.DEFAULTS.withTtl(Duration.ofSeconds(2));
-        var owner = evidence.closing(Leasing.open(partitioned, Key.of("leasing/"), ttl));
+        var owner = scope.closing(Leasing.open(partitioned, Key.of("leasing/"), ttl));
         var other = leasing(client(member)).kv();
         other.put("k", "old");
         assertThat(text(owner.kv(), "k")).isEqualTo("old");
@@ -313,8 +312,8 @@ class LeasingTest {
     void rangeDeleteWaitsUntilOwnersReleaseTheirKeys(Server server) throws Exception {
         var member = sharedMember(server);
         var proxy =
-                evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
-        var partitioned = evidence.closing(Client.builder()
+                scope.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
+        var partitioned = scope.closing(Client.builder()
                 .endpoints(proxy.endpoint())
                 .keepAlive(Duration.ofSeconds(4), Duration.ofSeconds(2))
                 .connect());
@@ -338,8 +337,8 @@ class LeasingTest {
     void writeTimeoutCallbackDoesNotRunOnTheCommonPool(Server server) throws Exception {
         var member = sharedMember(server);
         var proxy =
-                evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
-        var partitioned = evidence.closing(Client.builder()
+                scope.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
+        var partitioned = scope.closing(Client.builder()
                 .endpoints(proxy.endpoint())
                 .keepAlive(Duration.ofMillis(500), Duration.ofSeconds(1))
                 .connect());
@@ -359,8 +358,8 @@ class LeasingTest {
     void ownershipRevocationSurvivesCompaction(Server server) throws Exception {
         var member = sharedMember(server);
         var proxy =
-                evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
-        var partitioned = evidence.closing(Client.builder()
+                scope.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
+        var partitioned = scope.closing(Client.builder()
                 .endpoints(proxy.endpoint())
                 .keepAlive(Duration.ofMillis(500), Duration.ofSeconds(1))
                 .connect());
@@ -383,8 +382,8 @@ class LeasingTest {
     void delayedWriteDoesNotLeaveTheCacheStale(Server server) throws Exception {
         var member = sharedMember(server);
         var proxy =
-                evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
-        var client = evidence.closing(Client.builder()
+                scope.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
+        var client = scope.closing(Client.builder()
                 .endpoints(proxy.endpoint())
                 .keepAlive(Duration.ofMillis(500), Duration.ofSeconds(1))
                 .dialTimeout(TIMEOUT)

@@ -8,7 +8,7 @@ import dev.cetera.client.Client;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -37,7 +37,7 @@ class LibraryVersionsInteropTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath();
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     static List<String> combinations() throws IOException {
         var pom = Files.readString(ROOT.resolve("pom.xml"));
@@ -66,14 +66,14 @@ class LibraryVersionsInteropTest {
                         ceteraClasses, classPath, "(api|client)/(?!.*(BlockingV2Stub|Test)[.$]).*"))
                 .isEmpty();
 
-        var member = evidence.closing(Member.create(evidence.directory(), "a"));
+        var member = scope.closing(Member.create(scope.directory(), "a"));
         String tlsEndpoint;
         try (var port = Ports.reserve()) {
             tlsEndpoint = "https://127.0.0.1:" + port.getLocalPort();
         }
         member.start(
                 Program.underTest(), "--auto-tls", "--listen-client-urls=" + member.endpoint() + "," + tlsEndpoint);
-        var reservedSocket = evidence.closing(new Socket());
+        var reservedSocket = scope.closing(new Socket());
         reservedSocket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         var closedEndpoint = "127.0.0.1:" + reservedSocket.getLocalPort();
         classPath.add(location(LibraryVersionsApplication.class));
@@ -109,7 +109,7 @@ class LibraryVersionsInteropTest {
                 .orElseThrow()
                 .group(1);
         var bom = "<type>pom</type><scope>import</scope><version>%s</version>";
-        var pom = Files.writeString(evidence.directory().resolve("pom.xml"), """
+        var pom = Files.writeString(scope.directory().resolve("pom.xml"), """
                 <project>
                   <modelVersion>4.0.0</modelVersion>
                   <groupId>example</groupId><artifactId>application</artifactId><version>1</version>
@@ -127,7 +127,7 @@ class LibraryVersionsInteropTest {
                                 "io.grpc",
                                 "grpc-netty-shaded",
                                 "<exclusions>" + exclusions.getLast() + "</exclusions>")));
-        var listing = evidence.directory().resolve("class-path");
+        var listing = scope.directory().resolve("class-path");
         var _ = run(
                 "mvn",
                 "-B",
@@ -159,7 +159,7 @@ class LibraryVersionsInteropTest {
     }
 
     private String run(String... command) throws IOException, InterruptedException {
-        var output = Files.createTempFile(evidence.directory(), "output-", ".txt");
+        var output = Files.createTempFile(scope.directory(), "output-", ".txt");
         var builder = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
         builder.environment().remove("JAVA_TOOL_OPTIONS");
         var process = builder.start();

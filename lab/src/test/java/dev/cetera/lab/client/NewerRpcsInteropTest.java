@@ -12,7 +12,7 @@ import dev.cetera.client.WatchOption;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,12 +28,12 @@ class NewerRpcsInteropTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private Client connect(String release) throws Exception {
-        var member = evidence.closing(Member.create(evidence.directory(), "a"))
-                .start(Program.etcd(release), "--unsafe-no-fsync");
-        return evidence.closing(
+        var member =
+                scope.closing(Member.create(scope.directory(), "a")).start(Program.etcd(release), "--unsafe-no-fsync");
+        return scope.closing(
                 Client.builder().endpoints(member.endpoint()).timeout(TIMEOUT).connect());
     }
 

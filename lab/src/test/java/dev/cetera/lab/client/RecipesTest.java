@@ -102,7 +102,7 @@ class RecipesTest extends SharedMemberFixture {
         try (var session = Session.open(client, TTL)) {
             var otherLock = new CompletableFuture<Mutex.Held>();
             // Runs between the creation of the lock key and the check for earlier owners.
-            var slowClient = evidence.closing(Client.builder()
+            var slowClient = scope.closing(Client.builder()
                     .endpoints(member.endpoint())
                     .observer((method, endpoint, outcome, latency, attempts) -> {
                         if (method.equals("etcdserverpb.KV/Txn") && !otherLock.isDone()) {
@@ -192,7 +192,7 @@ class RecipesTest extends SharedMemberFixture {
     @Test
     void tryLockTimesOutWhenTheMemberIsUnresponsive() throws Exception {
         var dedicated = startDedicatedMember();
-        var session = Session.open(evidence.closing(Client.connect(dedicated.endpoint())), Duration.ofSeconds(60));
+        var session = Session.open(scope.closing(Client.connect(dedicated.endpoint())), Duration.ofSeconds(60));
         var mutex = new Mutex(session, "m");
         mutex.lock().unlock();
         dedicated.suspend();

@@ -4,7 +4,7 @@ import dev.cetera.client.Client;
 import dev.cetera.client.KeyRange;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeAll;
@@ -21,16 +21,16 @@ abstract class SharedMemberFixture {
     static final Duration TTL = Duration.ofSeconds(10);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     Member member;
     Client client;
 
     @BeforeAll
     void start() throws IOException, InterruptedException {
-        member = evidence.closing(Member.create(evidence.directory(), "solo"));
+        member = scope.closing(Member.create(scope.directory(), "solo"));
         member.start(Program.underTest());
-        client = evidence.closing(Client.connect(member.endpoint()));
+        client = scope.closing(Client.connect(member.endpoint()));
     }
 
     /// All tests share the member, and each finds it empty.
@@ -41,6 +41,6 @@ abstract class SharedMemberFixture {
 
     /// Starts a second member, at most once per class, for changes that must not affect the other tests.
     Member startDedicatedMember() throws IOException, InterruptedException {
-        return evidence.closing(Member.create(evidence.directory(), "own")).start(Program.underTest());
+        return scope.closing(Member.create(scope.directory(), "own")).start(Program.underTest());
     }
 }

@@ -38,7 +38,7 @@ class ReferenceScriptTest {
     }
 
     @Test
-    void namesAMissingTool() throws Exception {
+    void errorNamesTheMissingBuildTool() throws Exception {
         String noTools = "command() { false; }";
         assertThat(run(noTools, "etcd-3.6")).contains("needs go on the PATH").endsWith("exit 1");
         assertThat(run(noTools, "kubernetes-server"))
@@ -47,7 +47,7 @@ class ReferenceScriptTest {
     }
 
     @Test
-    void refusesAnUnknownName() throws Exception {
+    void unknownProgramNameIsRejected() throws Exception {
         assertThat(run("", "etcd-3.8")).contains("unknown name \"etcd-3.8\"").endsWith("exit 1");
     }
 

@@ -157,7 +157,7 @@ class ScriptsTest {
     }
 
     @Test
-    void aptCanBeForbidden() throws Exception {
+    void ceteraAptNeverOnlyPrintsTheAptCommand() throws Exception {
         assertThat(run(FAKE_APT + "CETERA_APT=never install_missing no-such-tool"))
                 .contains("sudo apt-get install no-such-tool")
                 .endsWith("exit 1");

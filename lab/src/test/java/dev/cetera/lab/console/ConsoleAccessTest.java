@@ -10,7 +10,7 @@ import dev.cetera.client.PutOption;
 import dev.cetera.client.Value;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// The console without a user, with a user who is not root, and without a cluster.
 class ConsoleAccessTest {
     @RegisterExtension
-    static final Evidence EVIDENCE = new Evidence();
+    static final TestScope SCOPE = new TestScope();
 
     private static Client anonymous;
     private static Client root;
@@ -33,9 +33,9 @@ class ConsoleAccessTest {
 
     @BeforeAll
     static void start() throws Exception {
-        var member = EVIDENCE.closing(
-                LocalMember.start(EVIDENCE.directory(), "--bcrypt-cost=4", "--initial-cluster-release=latest"));
-        anonymous = EVIDENCE.closing(Client.connect(member.endpoint()));
+        var member = SCOPE.closing(
+                LocalMember.start(SCOPE.directory(), "--bcrypt-cost=4", "--initial-cluster-release=latest"));
+        anonymous = SCOPE.closing(Client.connect(member.endpoint()));
         for (var key : "/a/1 /a/2 /b/one /b/one-no /b/no /c/1 /c/2 /c/3-no /drop/no /z/1 no".split(" ", -1)) {
             anonymous.kv().put(key, "v");
         }
@@ -53,8 +53,8 @@ class ConsoleAccessTest {
                 "other", new Auth.Permission(Auth.Access.READ, KeyRange.between(Key.of("/c/1"), Key.of("/c/3"))));
         auth.grantPermission("other", new Auth.Permission(Auth.Access.READ_WRITE, KeyRange.prefix("/z/")));
         auth.enable();
-        root = EVIDENCE.closing(anonymous.as("root", "password"));
-        restricted = EVIDENCE.closing(new ConsoleApi(EVIDENCE.closing(anonymous.as("app", "password")), true));
+        root = SCOPE.closing(anonymous.as("root", "password"));
+        restricted = SCOPE.closing(new ConsoleApi(SCOPE.closing(anonymous.as("app", "password")), true));
     }
 
     @Test

@@ -18,7 +18,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import java.nio.file.Files;
@@ -45,12 +45,12 @@ class ConsoleInteropTest {
     private static final String SECRET = "/registry/secrets/default/login";
 
     @RegisterExtension
-    static final Evidence SHARED = new Evidence();
+    static final TestScope SHARED = new TestScope();
 
     private static Browser browser;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @BeforeAll
     static void startBrowser() throws Exception {
@@ -60,16 +60,16 @@ class ConsoleInteropTest {
     @ParameterizedTest
     @ValueSource(strings = {"cetera", "etcd-3.7"})
     void everyViewAndEveryChangeWorks(String server) throws Exception {
-        var ca = new TestCa(evidence.directory(), "ca");
+        var ca = new TestCa(scope.directory(), "ca");
         var memberCertificate = ca.sign("member", CertificateSpec.of("root", "IP:127.0.0.1"));
         var tls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
-        var cluster = evidence.closing(
-                Cluster.withTls(tls, evidence.directory(), 3, "--bcrypt-cost=4", "--election-timeout=3000"));
+        var cluster =
+                scope.closing(Cluster.withTls(tls, scope.directory(), 3, "--bcrypt-cost=4", "--election-timeout=3000"));
         var cetera = Program.underTest().withEnvironment(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "latest"));
         var program = server.equals("cetera") ? cetera.withFlags("--metrics=extensive") : Program.named(server);
         cluster.start(List.of(program, program, program));
         // The certificate's name makes this client root.
-        var client = evidence.closing(Client.builder()
+        var client = scope.closing(Client.builder()
                 .endpoints(cluster.members().stream().map(Member::endpoint).toList())
                 .tls(Tls.trusting(tls.caFile()).withCertificate(tls.certificate(), tls.key()))
                 .timeout(Cluster.WAIT_TIMEOUT)
@@ -131,12 +131,12 @@ class ConsoleInteropTest {
                 "--cert=" + tls.certificate(),
                 "--key=" + tls.key()));
         command.addAll(List.of(flags));
-        var out = evidence.directory().resolve(user + ".out");
-        var err = evidence.directory().resolve(user + ".err");
+        var out = scope.directory().resolve(user + ".out");
+        var err = scope.directory().resolve(user + ".err");
         var builder = new ProcessBuilder(command).redirectOutput(out.toFile()).redirectError(err.toFile());
         builder.environment().put("CETERA_BUILD", "never");
         var process = builder.start();
-        evidence.<AutoCloseable>closing(() -> process.destroyForcibly().waitFor());
+        scope.<AutoCloseable>closing(() -> process.destroyForcibly().waitFor());
         cluster.eventually(
                 "the console prints its URL",
                 () -> !process.isAlive() || Files.readString(out).endsWith("\n"));
@@ -371,12 +371,12 @@ class ConsoleInteropTest {
         browser.click("Export");
         browser.awaitText("dialog", "Exported 3 keys");
         browser.confirm("Close");
-        var file = browser.download("odd.json", evidence.directory().resolve("odd.json"));
+        var file = browser.download("odd.json", scope.directory().resolve("odd.json"));
 
         client.kv().put("/copy/binary", "old");
         browser.click("Import");
         browser.chooseFile(
-                Files.writeString(evidence.directory().resolve("bad.json"), "{\"entries\": [{\"key\": \"a\"}]}"));
+                Files.writeString(scope.directory().resolve("bad.json"), "{\"entries\": [{\"key\": \"a\"}]}"));
         browser.awaitText("dialog", "entry 1 has no value");
         browser.chooseFile(file);
         browser.awaitText("dialog", "0 new, 0 different, 3 unchanged");
@@ -425,7 +425,7 @@ class ConsoleInteropTest {
     }
 
     private static void runMaintenance(Cluster cluster, Client client) throws Exception {
-        var target = cluster.others(cluster.leader()).getFirst();
+        var target = cluster.membersExcept(cluster.leader()).getFirst();
         var row = "//tr[.//div[.='" + target.name() + "']]";
         browser.click("Cluster");
         browser.clickAt(row + "//button[.='Make leader']");

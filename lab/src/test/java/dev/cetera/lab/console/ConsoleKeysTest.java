@@ -14,7 +14,7 @@ import dev.cetera.client.Value;
 import dev.cetera.console.service.ExportFile;
 import dev.cetera.console.service.Importer;
 import dev.cetera.console.service.Revisions;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -36,17 +36,17 @@ class ConsoleKeysTest {
     private static final long ANY_REVISION = 1L << 40;
 
     @RegisterExtension
-    static final Evidence EVIDENCE = new Evidence();
+    static final TestScope SCOPE = new TestScope();
 
     private static Client client;
     private static ConsoleApi console;
 
     @BeforeAll
     static void start() throws Exception {
-        var member = EVIDENCE.closing(
-                LocalMember.start(EVIDENCE.directory(), "--max-txn-ops=100", "--max-request-bytes=100000"));
-        client = EVIDENCE.closing(Client.connect(member.endpoint()));
-        console = EVIDENCE.closing(new ConsoleApi(client, true));
+        var member =
+                SCOPE.closing(LocalMember.start(SCOPE.directory(), "--max-txn-ops=100", "--max-request-bytes=100000"));
+        client = SCOPE.closing(Client.connect(member.endpoint()));
+        console = SCOPE.closing(new ConsoleApi(client, true));
     }
 
     private static long put(String key, String value) {

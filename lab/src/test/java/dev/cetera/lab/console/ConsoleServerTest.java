@@ -15,7 +15,7 @@ import dev.cetera.console.ConsoleServer;
 import dev.cetera.console.value.ByteText;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -34,7 +34,7 @@ class ConsoleServerTest {
     private static final String FORBIDDEN = "HTTP/1.1 403";
 
     @RegisterExtension
-    static final Evidence EVIDENCE = new Evidence();
+    static final TestScope SCOPE = new TestScope();
 
     private static Client client;
     private static ConsoleApi readOnly;
@@ -44,13 +44,13 @@ class ConsoleServerTest {
 
     @BeforeAll
     static void start() throws Exception {
-        var member = EVIDENCE.closing(LocalMember.start(EVIDENCE.directory(), "--max-txn-ops=1000"));
-        client = EVIDENCE.closing(Client.builder()
+        var member = SCOPE.closing(LocalMember.start(SCOPE.directory(), "--max-txn-ops=1000"));
+        client = SCOPE.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .maxReceiveBytes(ConsoleServer.MAX_RECEIVE_BYTES / 8)
                 .connect());
-        readOnly = EVIDENCE.closing(new ConsoleApi(client, false));
-        writable = EVIDENCE.closing(new ConsoleApi(client, true));
+        readOnly = SCOPE.closing(new ConsoleApi(client, false));
+        writable = SCOPE.closing(new ConsoleApi(client, true));
         hostHeader = "Host: " + readOnly.url().getAuthority();
         authHeader = "Authorization: " + readOnly.authorization();
     }
@@ -133,7 +133,7 @@ class ConsoleServerTest {
 
     @Test
     void aFifthStreamIsRefusedUntilAnotherEndsAndDoesNotBlockRequests() throws Exception {
-        var console = EVIDENCE.closing(new ConsoleApi(client, false, Duration.ofMillis(500)));
+        var console = SCOPE.closing(new ConsoleApi(client, false, Duration.ofMillis(500)));
         var streams = new ArrayList<Stream<String>>();
         for (int i = 0; i < 4; i++) {
             streams.add(console.stream("watch", "prefix", "limit/"));
@@ -313,7 +313,7 @@ class ConsoleServerTest {
     }
 
     @Test
-    void theScanRecoversFromAResponseThatIsTooLarge() throws Exception {
+    void spaceScanRecoversFromAnOversizedResponse() throws Exception {
         for (int i = 0; i < 4; i++) {
             put("large/" + i, "x".repeat(1_500_000));
         }

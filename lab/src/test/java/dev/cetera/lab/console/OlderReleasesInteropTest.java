@@ -8,7 +8,7 @@ import dev.cetera.client.KeyRange;
 import dev.cetera.client.Maintenance;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -20,14 +20,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("interop")
 class OlderReleasesInteropTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @ParameterizedTest
     @ValueSource(strings = {"3.3", "3.4", "3.5", "3.6"})
     void consoleApiReadsAndWritesOnOlderEtcdReleases(String release) throws Exception {
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 1)).start(List.of(Program.etcd(release)));
-        var client = evidence.closing(Client.connect(cluster.member(0).endpoint()));
-        var console = evidence.closing(new ConsoleApi(client, true));
+        var cluster = scope.closing(Cluster.of(scope.directory(), 1)).start(List.of(Program.etcd(release)));
+        var client = scope.closing(Client.connect(cluster.member(0).endpoint()));
+        var console = scope.closing(new ConsoleApi(client, true));
         long lease = client.lease().grant(Duration.ofHours(1)).id();
         long id = cluster.status(cluster.member(0)).getHeader().getMemberId();
         client.auth().addRole("viewer");
@@ -76,7 +76,7 @@ class OlderReleasesInteropTest {
         auth.grantPermission("viewer", new Auth.Permission(Auth.Access.READ, KeyRange.of("/c/b")));
         auth.enable();
         assertThat(console.get("value", "key", "/a/b").body()).contains("NO_USER");
-        var viewer = evidence.closing(new ConsoleApi(evidence.closing(client.as("viewer", "password")), false));
+        var viewer = scope.closing(new ConsoleApi(scope.closing(client.as("viewer", "password")), false));
         assertThat(viewer.get("tree", "prefix", "/").body()).contains("[{\"key\":\"/c/\",\"keys\":1}]");
     }
 }

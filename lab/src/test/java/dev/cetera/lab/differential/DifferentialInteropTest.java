@@ -3,7 +3,7 @@ package dev.cetera.lab.differential;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -31,7 +31,7 @@ class DifferentialInteropTest {
     }
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     static List<History> histories() {
         return List.of(
@@ -101,7 +101,7 @@ class DifferentialInteropTest {
     private void assertPasses(Script script) throws IOException {
 
         var output = new StringWriter();
-        var runner = new Runner(Program.underTest(), evidence.directory(), Duration.ZERO, new PrintWriter(output));
+        var runner = new Runner(Program.underTest(), scope.directory(), Duration.ZERO, new PrintWriter(output));
         Runner.Verdict verdict = runner.run("history", script);
 
         assertThat(verdict).as("%s", output).isEqualTo(Runner.Verdict.PASSED);

@@ -19,7 +19,7 @@ final class OracleTest {
         return FuzzTarget.of("planted", List.of(new byte[] {1}), Set.of(IOException.class), reader);
     }
 
-    private static Verdict judge(FuzzTarget.Reader reader) {
+    private static Verdict evaluate(FuzzTarget.Reader reader) {
         return Oracle.evaluate(target(reader), new byte[0]);
     }
 
@@ -28,15 +28,15 @@ final class OracleTest {
     }
 
     @Test
-    void anUntypedExceptionIsAFinding() {
-        var verdict = judge(input -> "byte " + input[0]);
+    void unexpectedExceptionIsAFinding() {
+        var verdict = evaluate(input -> "byte " + input[0]);
 
         assertThat(finding(verdict).kind()).startsWith("ArrayIndexOutOfBoundsException at ");
     }
 
     @Test
-    void aTypedExceptionIsARefusal() {
-        var verdict = judge(_ -> {
+    void expectedExceptionCountsAsRejectedInput() {
+        var verdict = evaluate(_ -> {
             throw new IOException("typed");
         });
 
@@ -45,7 +45,7 @@ final class OracleTest {
 
     @Test
     void allocationBeyondTheBudgetIsAFinding() {
-        var verdict = judge(input -> "of " + new byte[OVER_BUDGET + input.length].length);
+        var verdict = evaluate(input -> "of " + new byte[OVER_BUDGET + input.length].length);
 
         assertThat(finding(verdict).kind()).isEqualTo("memory");
     }
@@ -54,7 +54,7 @@ final class OracleTest {
     void allocationInTheFirstRunOnlyIsNoFinding() {
         var size = new AtomicInteger(OVER_BUDGET);
 
-        assertThat(judge(_ -> "of " + new byte[size.getAndSet(0)].length)).isInstanceOf(Verdict.Accepted.class);
+        assertThat(evaluate(_ -> "of " + new byte[size.getAndSet(0)].length)).isInstanceOf(Verdict.Accepted.class);
     }
 
     @Test
@@ -71,7 +71,7 @@ final class OracleTest {
     }
 
     @Test
-    void aRefusedSeedIsAFinding() throws InterruptedException {
+    void rejectedSeedInputIsAFinding() throws InterruptedException {
         var target = target(_ -> {
             throw new IOException("typed");
         });

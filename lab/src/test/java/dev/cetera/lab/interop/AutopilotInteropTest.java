@@ -14,7 +14,7 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.Writers;
 import dev.cetera.lab.cluster.Writers.Pace;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -34,16 +34,15 @@ class AutopilotInteropTest {
     private static final int WRITES_PER_STEP = 25;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private List<String> ctlFlags = List.of();
 
     @Test
     void membersWipedOneByOneRejoinAndNeverFormASecondCluster() throws Exception {
-        var tls = ClusterTls.generateRsa(
-                Files.createDirectory(evidence.directory().resolve("tls")));
+        var tls = ClusterTls.generateRsa(Files.createDirectory(scope.directory().resolve("tls")));
         ctlFlags = List.of("--cacert=" + tls.caFile(), "--cert=" + tls.certificate(), "--key=" + tls.key());
-        var cluster = evidence.closing(Cluster.withTls(tls, evidence.directory(), 3, LATEST))
+        var cluster = scope.closing(Cluster.withTls(tls, scope.directory(), 3, LATEST))
                 .start(List.of(CETERA, CETERA, CETERA));
         try (var writers = Writers.start(cluster.members(), Pace.LIGHT, 1)) {
             long startNanos = System.nanoTime();
@@ -64,7 +63,7 @@ class AutopilotInteropTest {
         }
 
         var survivor = cluster.member(2);
-        for (var member : cluster.others(survivor)) {
+        for (var member : cluster.membersExcept(survivor)) {
             member.kill();
         }
         cluster.eventually("the status names the recovery command", () -> {
@@ -76,7 +75,7 @@ class AutopilotInteropTest {
                 .anyMatch(message -> message.contains("--force-new-cluster"));
         assertThat(ctl(survivor).run("cluster leave m1 --if-present").err()).contains("no quorum");
         survivor.kill();
-        for (var member : cluster.others(survivor)) {
+        for (var member : cluster.membersExcept(survivor)) {
             wipe(member);
             launchUntilLogged(cluster, member, "waiting for a running member");
         }
@@ -89,7 +88,7 @@ class AutopilotInteropTest {
 
     @Test
     void membersJoinConcurrentlyAndLeaveOnlyIfQuorumRemains() throws Exception {
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 1)).start(List.of(CETERA));
+        var cluster = scope.closing(Cluster.of(scope.directory(), 1)).start(List.of(CETERA));
         var first = cluster.member(0);
         try (var writers = Writers.start(cluster.members(), Pace.LIGHT, 2)) {
             assertThat(ctl(first).run("cluster leave m1").err()).contains("it is the only voter");
@@ -132,7 +131,7 @@ class AutopilotInteropTest {
     @Test
     void manualOperatorStepsDoNotSplitTheCluster() throws Exception {
         var latest = CETERA.withFlags(LATEST);
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 1)).start(List.of(latest));
+        var cluster = scope.closing(Cluster.of(scope.directory(), 1)).start(List.of(latest));
         var first = cluster.member(0);
         ctl(first).runOk("put key VALUE-A");
         var second = cluster.add("second", first).start(CETERA);
@@ -140,7 +139,7 @@ class AutopilotInteropTest {
         awaitHealthyVoters(cluster, first, 3);
 
         // One start lacks the volume, and has a forgotten flag.
-        var volume = evidence.directory().resolve("volume");
+        var volume = scope.directory().resolve("volume");
         second.kill();
         Files.move(second.dataDir(), volume);
         second.start(CETERA, "--force-new-cluster");
@@ -170,7 +169,7 @@ class AutopilotInteropTest {
     @Test
     void memberWithCorruptValueOrMinorityHashIsReplaced() throws Exception {
         var latest = CETERA.withFlags(LATEST);
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(latest, latest, latest));
+        var cluster = scope.closing(Cluster.of(scope.directory(), 3)).start(List.of(latest, latest, latest));
         var member = cluster.member(2);
         ctl(member).runOk("put key VALUE-A");
         member.terminate();
@@ -206,7 +205,7 @@ class AutopilotInteropTest {
     @Test
     void joiningUnderAnEtcdLeaderWithAuthNeedsRoot() throws Exception {
         var etcd = Program.etcd("3.7");
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 2)).start(List.of(etcd, etcd));
+        var cluster = scope.closing(Cluster.of(scope.directory(), 2)).start(List.of(etcd, etcd));
         var leader = cluster.member(0);
         var cetera = cluster.add("ours", leader).start(CETERA);
         cluster.moveLeader(leader);
@@ -232,7 +231,7 @@ class AutopilotInteropTest {
     @Test
     void autopilotKeepsTheBackendUnderQuotaDuringOverwrites() throws Exception {
         int quota = 64 << 20;
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 1, LATEST, "--quota-backend-bytes=" + quota))
+        var cluster = scope.closing(Cluster.of(scope.directory(), 1, LATEST, "--quota-backend-bytes=" + quota))
                 .start(List.of(CETERA));
         var member = cluster.member(0);
         var value = ByteString.copyFrom(new byte[30_000]);
@@ -255,7 +254,7 @@ class AutopilotInteropTest {
     }
 
     private Member join(Member contact, String name) throws IOException {
-        var member = evidence.closing(Member.create(evidence.directory(), name));
+        var member = scope.closing(Member.create(scope.directory(), name));
         member.omitInitialCluster();
         member.launch(CETERA, "--join=" + contact.peerUrl());
         return member;

@@ -9,7 +9,7 @@ import com.google.gson.JsonParser;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
@@ -33,7 +33,7 @@ class AutopilotPartitionInteropTest {
     private static final List<Integer> ALL_HOSTS = List.of(1, 2, 3);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private final Map<Integer, Process> processes = new HashMap<>();
     private final List<String> acknowledgedKeys = new ArrayList<>();
@@ -41,7 +41,7 @@ class AutopilotPartitionInteropTest {
 
     @BeforeEach
     void createNetwork() throws Exception {
-        network = evidence.closing(new Namespaces(ALL_HOSTS.size()));
+        network = scope.closing(new Namespaces(ALL_HOSTS.size()));
     }
 
     @Test
@@ -107,7 +107,7 @@ class AutopilotPartitionInteropTest {
                 .withFlags(
                         "--autopilot",
                         "--name=m" + host,
-                        "--data-dir=" + evidence.directory().resolve(dataDir),
+                        "--data-dir=" + scope.directory().resolve(dataDir),
                         "--listen-peer-urls=" + peerUrl(host),
                         "--initial-advertise-peer-urls=" + peerUrl(host),
                         "--listen-client-urls=" + clientUrl(host),
@@ -121,7 +121,7 @@ class AutopilotPartitionInteropTest {
         builder.environment().putAll(program.environment());
         var process = builder.start();
         processes.put(host, process);
-        var _ = evidence.<AutoCloseable>closing(() -> process.destroyForcibly().waitFor());
+        var _ = scope.<AutoCloseable>closing(() -> process.destroyForcibly().waitFor());
     }
 
     private Process process(int host) {
@@ -129,7 +129,7 @@ class AutopilotPartitionInteropTest {
     }
 
     private Path log(int host) {
-        return evidence.directory().resolve("m" + host + ".log");
+        return scope.directory().resolve("m" + host + ".log");
     }
 
     private String logs(int... hosts) throws IOException {

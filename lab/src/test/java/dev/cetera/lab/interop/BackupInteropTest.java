@@ -19,7 +19,7 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.Writers;
 import dev.cetera.lab.interop.CommandLines.Line;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import java.io.IOException;
@@ -45,10 +45,10 @@ class BackupInteropTest {
     private static final String[] QUICK_ELECTIONS = {"--heartbeat-interval=20", "--election-timeout=200"};
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private Client client(Member member) {
-        return evidence.closing(Client.builder()
+        return scope.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .timeout(Cluster.WAIT_TIMEOUT)
                 .connect());
@@ -63,7 +63,7 @@ class BackupInteropTest {
     }
 
     private String runOk(Member member, String arguments) {
-        var result = new CommandLines(member.endpoint(), evidence.directory()).ceteractl(Line.of(arguments));
+        var result = new CommandLines(member.endpoint(), scope.directory()).ceteractl(Line.of(arguments));
         assertThat(result.code()).as(arguments + ": " + result.err()).isZero();
         return result.out();
     }
@@ -71,15 +71,15 @@ class BackupInteropTest {
     @ParameterizedTest
     @ValueSource(strings = {"3.3", "3.4", "3.5", "3.6", "3.7"})
     void goEtcdIsBackedUpAndStartsFromTheRestoredData(String release) throws Exception {
-        var dir = evidence.directory();
+        var dir = scope.directory();
         var etcd = Program.etcd(release).withFlags(QUICK_ELECTIONS);
-        var source = evidence.closing(Member.create(dir, "source")).start(etcd, "--max-request-bytes=20000");
+        var source = scope.closing(Member.create(dir, "source")).start(etcd, "--max-request-bytes=20000");
         var client = client(source);
         client.kv().put("changed", "0");
         client.kv().put("deleted", "0");
         runOk(source, "role add early");
         runOk(source, "role add revoked");
-        var backup = evidence.closing(
+        var backup = scope.closing(
                 BackupProcess.start(dir, List.of(source), "--hash-interval=100ms", "--max-recv-bytes=600000"));
         backup.awaitRestorable(1, 3);
         // Go etcd 3.4 is asked for its users and roles, and 3.5 for its auth revision.
@@ -115,7 +115,7 @@ class BackupInteropTest {
         assertThat(backup.terminate()).as(backup.log()).isZero();
         source.kill();
 
-        var restored = evidence.closing(Member.create(dir, "restored"));
+        var restored = scope.closing(Member.create(dir, "restored"));
         backup.restore(List.of(restored), "--to-revision=" + targetRevision);
         var restoredClient = client(restored.start(etcd));
         assertThat(keys(restoredClient)).hasSize(2).isEqualTo(expected);
@@ -134,18 +134,18 @@ class BackupInteropTest {
 
     @Test
     void backupSurvivesRecorderAndMemberCrashesAndRestoresACluster() throws Exception {
-        var dir = evidence.directory();
+        var dir = scope.directory();
         var programs = List.of(Program.etcd(), Program.underTest(), Program.etcd());
-        var cluster = evidence.closing(Cluster.of(dir, 3)).start(programs);
+        var cluster = scope.closing(Cluster.of(dir, 3)).start(programs);
         cluster.moveLeader(cluster.member(2));
         var client = client(cluster.member(2));
-        var writers = evidence.closing(Writers.start(cluster.members(), Writers.Pace.LIGHT, 1));
-        var killedBackup = evidence.closing(BackupProcess.start(dir, cluster.members()));
+        var writers = scope.closing(Writers.start(cluster.members(), Writers.Pace.LIGHT, 1));
+        var killedBackup = scope.closing(BackupProcess.start(dir, cluster.members()));
         killedBackup.awaitRestorable(1, revision(client) + 100);
         killedBackup.close();
 
         writers.awaitMore(100);
-        var backup = evidence.closing(
+        var backup = scope.closing(
                 BackupProcess.start(dir, cluster.members(), "--hash-interval=200ms", "--snapshot-interval=1s"));
         backup.awaitRestorable(1, revision(client));
         cluster.member(0).kill();
@@ -163,7 +163,7 @@ class BackupInteropTest {
         client.kv().put("missed", "1");
         client.kv().put("missed", "2");
         runOk(cluster.member(2), "compaction " + (targetRevision + 2));
-        var resumedBackup = evidence.closing(BackupProcess.start(dir, cluster.members()));
+        var resumedBackup = scope.closing(BackupProcess.start(dir, cluster.members()));
         resumedBackup.awaitRestorable(2, targetRevision + 2);
         assertThat(resumedBackup.runOk("list").lines())
                 .hasSize(2)
@@ -178,7 +178,7 @@ class BackupInteropTest {
         resumedBackup.close();
         cluster.close();
 
-        var restored = evidence.closing(Cluster.of(Files.createDirectory(dir.resolve("restored")), 3));
+        var restored = scope.closing(Cluster.of(Files.createDirectory(dir.resolve("restored")), 3));
         resumedBackup.restore(restored.members(), "--to-revision=" + targetRevision);
         restored.start(programs);
         var restoredClient = client(restored.member(1));
@@ -189,14 +189,14 @@ class BackupInteropTest {
 
     @Test
     void recorderReauthenticatesWhenItsTokenIsInvalidated() throws Exception {
-        var dir = evidence.directory();
-        var member = evidence.closing(Member.create(dir, "source"))
+        var dir = scope.directory();
+        var member = scope.closing(Member.create(dir, "source"))
                 .start(Program.etcd("3.6").withFlags(QUICK_ELECTIONS), "--bcrypt-cost=4");
         for (var line : List.of("user add root:secret", "user grant-role root root", "auth enable")) {
             runOk(member, line);
         }
-        var backup = evidence.closing(
-                BackupProcess.start(dir, List.of(member), "--user=root:secret", "--hash-interval=50ms"));
+        var backup =
+                scope.closing(BackupProcess.start(dir, List.of(member), "--user=root:secret", "--hash-interval=50ms"));
         backup.awaitRestorable(1, 1);
 
         // This discards all tokens, as their expiry would.
@@ -212,18 +212,18 @@ class BackupInteropTest {
 
     @Test
     void deletedPrefixIsRecoveredUnderARunningKubeApiserver() throws Exception {
-        var dir = evidence.directory();
+        var dir = scope.directory();
         var ca = new TestCa(dir, "etcd-ca");
         var memberCertificate = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
         var tls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
-        var cluster = evidence.closing(Cluster.withTls(tls, dir, 1));
+        var cluster = scope.closing(Cluster.withTls(tls, dir, 1));
         var cetera = Program.underTest().withEnvironment(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.6"));
         var member = cluster.start(List.of(cetera)).member(0);
-        var api = evidence.closing(new ApiServer(dir, tls, member.endpoint()));
+        var api = scope.closing(new ApiServer(dir, tls, member.endpoint()));
         String[] tlsFlags = {
             "--cacert=" + ca.file(), "--cert=" + memberCertificate.certificate(), "--key=" + memberCertificate.key()
         };
-        var backup = evidence.closing(BackupProcess.start(dir, List.of(member), tlsFlags));
+        var backup = scope.closing(BackupProcess.start(dir, List.of(member), tlsFlags));
         backup.awaitRestorable(1, 1);
         api.awaitReady();
         cluster.eventually("the default namespace exists", () -> create(api, "first") == 201);
@@ -271,7 +271,7 @@ class BackupInteropTest {
         runOk(member, tls + " compaction " + deleteRevision);
         assertThat(api.get(CONFIG_MAPS)).doesNotContain("\"first\"");
 
-        var fromFlag = " --from=" + evidence.directory().resolve("backups");
+        var fromFlag = " --from=" + scope.directory().resolve("backups");
         assertThat(runOk(
                         member, tls + " backup revert --yes --to-revision=" + (deleteRevision - 1) + fromFlag + prefix))
                 .endsWith("Reverted 2 keys.\n");
@@ -296,14 +296,14 @@ class BackupInteropTest {
 
     @Test
     void theCommandsOfTheDocumentationRun() throws Exception {
-        var dir = evidence.directory();
+        var dir = scope.directory();
         var blocks = Pattern.compile("(?s)```sh\n(.*?)```")
                 .matcher(Files.readString(Program.repository().resolve("docs/backup.md")))
                 .results()
                 .map(block -> block.group(1).strip())
                 .toList();
-        var source = evidence.closing(Member.create(dir, "source")).start(Program.underTest());
-        var restored = evidence.closing(Member.create(dir, "restored"));
+        var source = scope.closing(Member.create(dir, "source")).start(Program.underTest());
+        var restored = scope.closing(Member.create(dir, "restored"));
         var variables = new HashMap<>(Map.of(
                 "PATH", Program.repository().resolve("bin") + ":" + System.getenv("PATH"),
                 "ETCDCTL_ENDPOINTS", source.endpoint(),
@@ -314,7 +314,7 @@ class BackupInteropTest {
         try (var freePort = Ports.reserve()) {
             variables.put("metrics", "127.0.0.1:" + freePort.getLocalPort());
         }
-        var backup = evidence.closing(shell(dir, variables, "exec " + blocks.getFirst()));
+        var backup = scope.closing(shell(dir, variables, "exec " + blocks.getFirst()));
         backup.awaitRestorable(1, 1);
         var client = client(source);
         client.kv().put("app/config", "precious");
@@ -326,7 +326,7 @@ class BackupInteropTest {
 
         var outputs = new ArrayList<String>();
         for (var block : blocks.subList(1, blocks.size())) {
-            var step = evidence.closing(shell(dir, variables, block));
+            var step = scope.closing(shell(dir, variables, block));
             assertThat(step.awaitExit()).as(block + "\n" + step.log()).isZero();
             outputs.add(step.log());
         }

@@ -12,8 +12,8 @@ import dev.cetera.lab.cluster.Minio;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.CommandLines.Line;
 import dev.cetera.lab.interop.CommandLines.Result;
-import dev.cetera.testkit.Evidence;
 import dev.cetera.testkit.Seeds;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -39,7 +39,7 @@ class BackupVerifyInteropTest {
     private static final int COPIES_PER_ROUND = 3;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     /// The last revision in an object.
     private record EndPosition(int chain, long revision) {}
@@ -58,16 +58,16 @@ class BackupVerifyInteropTest {
 
     /// The running parts.
     private final class Fixture {
-        final Path dir = evidence.directory();
-        final Minio minio = evidence.closing(new Minio(dir)).start();
+        final Path dir = scope.directory();
+        final Minio minio = scope.closing(new Minio(dir)).start();
         final RefusingRelay relay =
-                evidence.closing(new RefusingRelay(minio.environment().getOrDefault("AWS_ENDPOINT_URL", "")));
-        final ObjectStore store = evidence.closing(ObjectStore.forLocation(BACKUP, minio.environment()));
-        final ObjectStore copy = evidence.closing(ObjectStore.forLocation(COPY, minio.environment()));
+                scope.closing(new RefusingRelay(minio.environment().getOrDefault("AWS_ENDPOINT_URL", "")));
+        final ObjectStore store = scope.closing(ObjectStore.forLocation(BACKUP, minio.environment()));
+        final ObjectStore copy = scope.closing(ObjectStore.forLocation(COPY, minio.environment()));
         final AgeKeyFile key = AgeKeyFile.create(dir.resolve("key.txt"));
         final Member member =
-                evidence.closing(Member.create(dir, "source")).start(Program.underTest(), "--election-timeout=500");
-        final Client client = evidence.closing(Client.builder()
+                scope.closing(Member.create(dir, "source")).start(Program.underTest(), "--election-timeout=500");
+        final Client client = scope.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .timeout(Cluster.WAIT_TIMEOUT)
                 .connect());
@@ -83,7 +83,7 @@ class BackupVerifyInteropTest {
                     "--snapshot-interval=3s");
             var environment = new HashMap<>(minio.environment());
             environment.put("AWS_ENDPOINT_URL_S3", relay.url());
-            return evidence.closing(new BackupProcess(dir, command, environment, "--from=" + BACKUP));
+            return scope.closing(new BackupProcess(dir, command, environment, "--from=" + BACKUP));
         }
 
         Result backup(String arguments, String location) {

@@ -21,7 +21,7 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
@@ -54,7 +54,7 @@ class BadInputInteropTest {
     private static final long REVISION = 5;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private Member member;
     private RawConnection rawConnection;
@@ -64,9 +64,9 @@ class BadInputInteropTest {
 
     @BeforeEach
     void start() throws IOException, InterruptedException {
-        member = evidence.closing(Member.create(evidence.directory(), "solo"));
+        member = scope.closing(Member.create(scope.directory(), "solo"));
         member.start(Program.underTest());
-        rawConnection = evidence.closing(new RawConnection(member));
+        rawConnection = scope.closing(new RawConnection(member));
         kv = KVGrpc.newBlockingStub(rawConnection.channel());
         for (int i = 0; i < REVISION - 1; i++) {
             var _ = kv.put(put("a").setValue(key("v" + i)).build());

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.Gson;
 import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.lab.interop.ChainGenerator.Chain;
-import dev.cetera.testkit.Evidence;
 import dev.cetera.testkit.Seeds;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.x509.CertificateVerifier;
 import dev.cetera.x509.VerificationException;
 import java.nio.file.Files;
@@ -31,14 +31,14 @@ class CertificatesInteropTest {
     private static final String COMMON_NAME_ONLY = "relies on legacy Common Name field";
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void certificateChainsGetTheSameVerdictAsInGo() throws Exception {
         long[] seeds = Seeds.range(0, CHAINS);
         var generator = new ChainGenerator();
         var ceteraVerdicts = new ArrayList<String>();
-        var requests = evidence.directory().resolve("chains.json");
+        var requests = scope.directory().resolve("chains.json");
         var gson = new Gson();
         try (var out = Files.newBufferedWriter(requests)) {
             for (long seed : seeds) {

@@ -8,7 +8,7 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.CommandLines.Line;
 import dev.cetera.lab.interop.CommandLines.Result;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import java.io.IOException;
@@ -200,15 +200,15 @@ class CeteractlInteropTest {
                     "member promote 1234( -w \\w+)?", "3.3 has no such command; ceteractl omits gRPC's error prefix"));
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private final Set<ExpectedDifference> observedDifferences = new HashSet<>();
     private final List<String> differences = new ArrayList<>();
 
     private CommandLines startMember(Program program) throws IOException, InterruptedException {
-        var member = evidence.closing(Member.create(evidence.directory(), "solo"));
+        var member = scope.closing(Member.create(scope.directory(), "solo"));
         member.start(program);
-        return new CommandLines(member.endpoint(), evidence.directory());
+        return new CommandLines(member.endpoint(), scope.directory());
     }
 
     private static void populate(CommandLines cli) {
@@ -341,12 +341,12 @@ class CeteractlInteropTest {
 
     @Test
     void snapshotStatusRestoreAndDefragWorkOnGoEtcdFiles() throws Exception {
-        var etcd = evidence.closing(Member.create(evidence.directory(), "origin"));
+        var etcd = scope.closing(Member.create(scope.directory(), "origin"));
         etcd.start(Program.etcd());
-        var cli = new CommandLines(etcd.endpoint(), evidence.directory());
+        var cli = new CommandLines(etcd.endpoint(), scope.directory());
         populate(cli);
-        var etcdctlSnapshot = evidence.directory().resolve("theirs.db");
-        var ceteractlSnapshot = evidence.directory().resolve("ours.db");
+        var etcdctlSnapshot = scope.directory().resolve("theirs.db");
+        var ceteractlSnapshot = scope.directory().resolve("ours.db");
         assertThat(cli.etcdctl(Line.of("snapshot save " + etcdctlSnapshot)).code())
                 .isZero();
         runOk(cli, Line.of("snapshot save " + ceteractlSnapshot));
@@ -365,10 +365,10 @@ class CeteractlInteropTest {
         etcd.start(Program.etcd());
         assertThat(cli.etcdctl(Line.of("get '' --prefix"))).isEqualTo(keys);
 
-        var restored = evidence.closing(Member.create(evidence.directory(), "default"));
+        var restored = scope.closing(Member.create(scope.directory(), "default"));
         runOk(cli, Line.of("snapshot restore " + etcdctlSnapshot + " --data-dir=" + restored.dataDir()));
         restored.start(Program.etcd());
-        assertThat(new CommandLines(restored.endpoint(), evidence.directory()).etcdctl(Line.of("get '' --prefix")))
+        assertThat(new CommandLines(restored.endpoint(), scope.directory()).etcdctl(Line.of("get '' --prefix")))
                 .isEqualTo(keys);
     }
 
@@ -376,8 +376,8 @@ class CeteractlInteropTest {
     @Test
     void snapshotSaveOnAFullDiskLeavesNoPartialFile() throws Exception {
         var cli = startMember(Program.underTest());
-        var file = evidence.directory().resolve("x.db");
-        var partFile = Files.createSymbolicLink(evidence.directory().resolve("x.db.part"), Path.of("/dev/full"));
+        var file = scope.directory().resolve("x.db");
+        var partFile = Files.createSymbolicLink(scope.directory().resolve("x.db.part"), Path.of("/dev/full"));
         var result = cli.ceteractl(Line.of("snapshot save " + file));
         assertThat(result.code()).isEqualTo(5);
         assertThat(result.err()).endsWith("Error: No space left on device\n");
@@ -387,12 +387,12 @@ class CeteractlInteropTest {
     /// Covers a long-running command too, because those use a different client.
     @Test
     void insecureSkipTlsVerifyAcceptsAnUnknownCa() throws Exception {
-        var ca = new TestCa(evidence.directory(), "authority");
+        var ca = new TestCa(scope.directory(), "authority");
         var memberCertificate = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
         var clusterTls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
-        var member = evidence.closing(Member.create(evidence.directory(), "solo", clusterTls));
+        var member = scope.closing(Member.create(scope.directory(), "solo", clusterTls));
         member.start(Program.underTest(), "--client-cert-auth=false");
-        var cli = new CommandLines(member.endpoint(), evidence.directory());
+        var cli = new CommandLines(member.endpoint(), scope.directory());
         for (var line : Line.parseAll("get a --insecure-skip-tls-verify\nlock l true --insecure-skip-tls-verify")) {
             assertTimeoutPreemptively(TIMEOUT, () -> runOk(cli, line));
         }

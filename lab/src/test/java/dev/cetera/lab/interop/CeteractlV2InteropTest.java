@@ -12,7 +12,7 @@ import dev.cetera.lab.interop.CommandLines.Line;
 import dev.cetera.lab.interop.CommandLines.Result;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.DnsServer;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import java.util.ArrayList;
 import java.util.List;
@@ -163,12 +163,12 @@ class CeteractlV2InteropTest {
             """;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private final SoftAssertions softly = new SoftAssertions();
 
     private Member start(String name) throws Exception {
-        var member = Member.create(evidence.directory(), name).start(Program.etcd("3.3"));
+        var member = Member.create(scope.directory(), name).start(Program.etcd("3.3"));
         // Setting the cluster version raises the v2 index.
         Await.await(
                 "the cluster version",
@@ -179,11 +179,11 @@ class CeteractlV2InteropTest {
 
     private Result etcdctl(String endpoint, Line line) throws Exception {
         var program = List.of(ReferencePrograms.path("etcd-3.3", "etcdctl").toString());
-        return new CommandLines(endpoint, evidence.directory()).runProcess(program, V2_ENVIRONMENT, line);
+        return new CommandLines(endpoint, scope.directory()).runProcess(program, V2_ENVIRONMENT, line);
     }
 
     private Result ceteractl(String endpoint, Line line) {
-        return new CommandLines(endpoint, evidence.directory()).ceteractl(V2_ENVIRONMENT, line);
+        return new CommandLines(endpoint, scope.directory()).ceteractl(V2_ENVIRONMENT, line);
     }
 
     private String memberId(Member member) throws Exception {
@@ -267,10 +267,10 @@ class CeteractlV2InteropTest {
 
     @Test
     void environmentVariablesSupplyEndpointsAndCertificates() throws Exception {
-        var ca = new TestCa(evidence.directory(), "ca");
+        var ca = new TestCa(scope.directory(), "ca");
         var certificate = ca.sign("any", TestCa.CertificateSpec.of("any", "IP:127.0.0.1", "DNS:example.test"));
         var tls = new ClusterTls(ca.file(), certificate.certificate(), certificate.key());
-        try (var member = Member.create(evidence.directory(), "secure", tls).start(Program.etcd("3.3"));
+        try (var member = Member.create(scope.directory(), "secure", tls).start(Program.etcd("3.3"));
                 var dns = new DnsServer()) {
             var environment = Map.of(
                     "ETCDCTL_API", "2",
@@ -279,7 +279,7 @@ class CeteractlV2InteropTest {
                     "ETCDCTL_CERT_FILE", tls.certificate().toString(),
                     "ETCDCTL_KEY_FILE", tls.key().toString());
 
-            assertThat(new CommandLines("", evidence.directory())
+            assertThat(new CommandLines("", scope.directory())
                             .ceteractl(environment, Line.of("--timeout=1m --total-timeout=1m set a 1")))
                     .isEqualTo(new Result(0, "1\n", ""));
             assertThat(ceteractl(member.endpoint(), Line.of("get a")).code()).isEqualTo(4);
@@ -287,7 +287,7 @@ class CeteractlV2InteropTest {
             // With SRV records, the certificate must name the domain; that it names the target is not enough.
             dns.add("_etcd-client-ssl._tcp.example.test", "127.0.0.1", member.advertisedClientPort());
             dns.add("_etcd-client-ssl._tcp.other.test", "127.0.0.1", member.advertisedClientPort());
-            var cli = new CommandLines("", evidence.directory());
+            var cli = new CommandLines("", scope.directory());
             assertThat(cli.ceteractl(environment, Line.of("-D example.test get a"))
                             .out())
                     .isEqualTo("1\n");

@@ -17,7 +17,7 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
@@ -177,13 +177,13 @@ class ClientApiByReleaseInteropTest {
             "etcd_(debugging_lease_(granted_total|renewed_total|revoked_total|ttl_total_sum)|disk_defrag_inflight|server_healthcheck.*readyz|server_apply_duration_seconds_count.op=.LeaseGrant).*";
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @ParameterizedTest
     @ValueSource(strings = {"3.5", "3.6", "3.7"})
     void responsesMatchGoEtcdOfTheSameRelease(String release) throws Exception {
-        var etcd = evidence.closing(Member.create(evidence.directory(), "etcd"));
-        var cetera = evidence.closing(Member.create(evidence.directory(), "cetera"));
+        var etcd = scope.closing(Member.create(scope.directory(), "etcd"));
+        var cetera = scope.closing(Member.create(scope.directory(), "cetera"));
         etcd.launch(Program.etcd(release));
         cetera.start(Program.underTest(), "--initial-cluster-release=" + release);
         etcd.awaitHealthy(TIMEOUT);

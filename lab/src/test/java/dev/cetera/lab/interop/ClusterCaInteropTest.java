@@ -12,7 +12,7 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -48,7 +48,7 @@ class ClusterCaInteropTest {
     private static final Duration WRITE_PAUSE = Duration.ofMillis(20);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void renewalAndRotationFailNoRequestInAClusterWithAnEtcdMember() throws Exception {
@@ -61,20 +61,20 @@ class ClusterCaInteropTest {
         copyTo(caFile, s1, s2);
         s1.launch(
                 cetera,
-                httpsFlags(s1, "--cluster-ca=" + path("s1.pem"), "--initial-cluster=s1=" + https(s1.peerUrl())));
+                httpsFlags(s1, "--cluster-ca=" + path("s1.pem"), "--initial-cluster=s1=" + toHttps(s1.peerUrl())));
         s2.omitInitialCluster();
-        s2.launch(cetera, httpsFlags(s2, "--cluster-ca=" + path("s2.pem"), "--join=" + https(s1.peerUrl())));
+        s2.launch(cetera, httpsFlags(s2, "--cluster-ca=" + path("s2.pem"), "--join=" + toHttps(s1.peerUrl())));
         var aliceFlags = issue("alice");
         var ctl = ctl(s1, aliceFlags);
         awaitHealthyVoters(ctl, 2);
 
         eventually(
                 "the learner is added",
-                () -> ctl.run("member add go --learner --peer-urls=" + https(goMember.peerUrl()))
+                () -> ctl.run("member add go --learner --peer-urls=" + toHttps(goMember.peerUrl()))
                                 .code()
                         == 0);
         var initialCluster = Stream.of(s1, s2, goMember)
-                .map(peer -> peer.name() + "=" + https(peer.peerUrl()))
+                .map(peer -> peer.name() + "=" + toHttps(peer.peerUrl()))
                 .collect(Collectors.joining(","));
         var etcd = Program.etcd("3.7").withFlags(ELECTION_TIMEOUT, "--initial-cluster-state=existing");
         goMember.launch(
@@ -145,11 +145,11 @@ class ClusterCaInteropTest {
     }
 
     private Path path(String name) {
-        return evidence.directory().resolve(name);
+        return scope.directory().resolve(name);
     }
 
     private Member member(String name) throws IOException {
-        return evidence.closing(Member.create(evidence.directory(), name));
+        return scope.closing(Member.create(scope.directory(), name));
     }
 
     private void copyTo(Path caFile, Member... members) throws IOException {
@@ -168,22 +168,22 @@ class ClusterCaInteropTest {
                 .toArray(String[]::new);
     }
 
-    static String https(String url) {
+    static String toHttps(String url) {
         return url.replace("http:", "https:");
     }
 
-    /// Returns flags that override the member's URLs with `https`, followed by `extraFlags`.
+    /// Returns flags that override the member's URLs with `toHttps`, followed by `extraFlags`.
     private static String[] httpsFlags(Member member, String... extraFlags) {
         var urls = Stream.of(
-                "--listen-client-urls=" + https(member.endpoint()),
-                "--advertise-client-urls=" + https(member.endpoint()),
-                "--listen-peer-urls=" + https(member.peerUrl()),
-                "--initial-advertise-peer-urls=" + https(member.peerUrl()));
+                "--listen-client-urls=" + toHttps(member.endpoint()),
+                "--advertise-client-urls=" + toHttps(member.endpoint()),
+                "--listen-peer-urls=" + toHttps(member.peerUrl()),
+                "--initial-advertise-peer-urls=" + toHttps(member.peerUrl()));
         return Stream.concat(urls, Stream.of(extraFlags)).toArray(String[]::new);
     }
 
     private static String endpoints(Member... members) {
-        return Stream.of(members).map(member -> https(member.endpoint())).collect(Collectors.joining(","));
+        return Stream.of(members).map(member -> toHttps(member.endpoint())).collect(Collectors.joining(","));
     }
 
     static Ceteractl ctl(Member member, String[] tlsFlags) {
@@ -241,7 +241,7 @@ class ClusterCaInteropTest {
     private ApiServer apiServer(Member... members) throws IOException {
         var apiServerTls = ClusterTls.generateRsa(Files.createDirectory(path("apiserver")));
         var storeTls = new ClusterTls(path("issued/ca.crt"), path("issued/alice.crt"), path("issued/alice.key"));
-        return evidence.closing(new ApiServer(evidence.directory(), apiServerTls, endpoints(members), storeTls));
+        return scope.closing(new ApiServer(scope.directory(), apiServerTls, endpoints(members), storeTls));
     }
 
     private Instant presentedExpiry(Member member) throws IOException {

@@ -11,7 +11,7 @@ import dev.cetera.embed.Cetera;
 import dev.cetera.endpoint.TlsContexts;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Ports;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.CommonName;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +32,7 @@ class ClusterCaMemberTest {
     private static final Ceteractl CTL = Ceteractl.OFFLINE;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private Path caFile;
     private int clientPort;
@@ -213,12 +213,12 @@ class ClusterCaMemberTest {
                 "--listen-peer-urls=https://127.0.0.1:" + peerPort,
                 "--initial-advertise-peer-urls=https://127.0.0.1:" + peerPort));
         flags.addAll(List.of(extraFlags));
-        evidence.closing(Cetera.start(Config.ofFlags(flags.toArray(String[]::new)), _ -> {}))
+        scope.closing(Cetera.start(Config.ofFlags(flags.toArray(String[]::new)), _ -> {}))
                 .awaitServing(Cluster.WAIT_TIMEOUT.toMillis());
     }
 
     private Path path(String name) {
-        return evidence.directory().resolve(name);
+        return scope.directory().resolve(name);
     }
 
     private Ceteractl issue(Path issuerFile, String name) {

@@ -2,7 +2,7 @@ package dev.cetera.lab.interop;
 
 import static dev.cetera.lab.interop.ClusterCaInteropTest.awaitHealthyVoters;
 import static dev.cetera.lab.interop.ClusterCaInteropTest.ctl;
-import static dev.cetera.lab.interop.ClusterCaInteropTest.https;
+import static dev.cetera.lab.interop.ClusterCaInteropTest.toHttps;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,7 +10,7 @@ import dev.cetera.config.Config;
 import dev.cetera.embed.Cetera;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -29,14 +29,14 @@ class ClusterCaMigrationTest {
     private static final String HTTPS = "https";
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private Path caFile;
     private String[] tlsFlags;
 
     @BeforeEach
     void createFiles() {
-        var directory = evidence.directory();
+        var directory = scope.directory();
         caFile = directory.resolve("cluster.pem");
         Ceteractl.OFFLINE.runOk("ca init " + caFile);
         Ceteractl.OFFLINE.runOk("ca issue " + caFile + " a --output-dir=" + directory);
@@ -67,7 +67,7 @@ class ClusterCaMigrationTest {
             for (var member : members) {
                 if (step == 2) {
                     Ceteractl.forMember(member)
-                            .runOk("member update " + member.name() + " --peer-urls=" + https(member.peerUrl()));
+                            .runOk("member update " + member.name() + " --peer-urls=" + toHttps(member.peerUrl()));
                 }
                 Objects.requireNonNull(running.get(member)).join().close();
                 var peerScheme = step >= 2 ? HTTPS : HTTP;
@@ -79,7 +79,7 @@ class ClusterCaMigrationTest {
                                 peerScheme,
                                 clientSchemes,
                                 "--cluster-ca=" + caFile,
-                                step >= 2 ? https(initialCluster) : initialCluster));
+                                step >= 2 ? toHttps(initialCluster) : initialCluster));
                 awaitHealthyVoters(ctl(member, tlsFlags), 3);
             }
         }
@@ -95,7 +95,7 @@ class ClusterCaMigrationTest {
     void clusterCaAuthenticatesAJoinWhenOnlyTheClientPortHasTls() throws Exception {
         var first = member("s1");
         start(first, HTTP, List.of(HTTPS), "--cluster-ca=" + caFile).join();
-        var otherCaFile = evidence.directory().resolve("other.pem");
+        var otherCaFile = scope.directory().resolve("other.pem");
         Ceteractl.OFFLINE.runOk("ca init " + otherCaFile);
         var joinFlag = "--join=" + first.peerUrl();
 
@@ -107,7 +107,7 @@ class ClusterCaMigrationTest {
     }
 
     private Member member(String name) throws IOException {
-        var member = Member.create(evidence.directory(), name);
+        var member = Member.create(scope.directory(), name);
         member.releasePorts();
         return member;
     }
@@ -138,7 +138,7 @@ class ClusterCaMigrationTest {
                 started.completeExceptionally(e);
             }
         });
-        var _ = evidence.<AutoCloseable>closing(() -> {
+        var _ = scope.<AutoCloseable>closing(() -> {
             thread.interrupt();
             thread.join();
             if (!started.isCompletedExceptionally()) {

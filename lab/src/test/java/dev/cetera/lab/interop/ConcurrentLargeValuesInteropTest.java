@@ -9,7 +9,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -37,13 +37,13 @@ class ConcurrentLargeValuesInteropTest {
     private static final ByteString VALUE = ByteString.copyFrom(new byte[1_000_000]);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private Member member;
 
     @BeforeEach
     void start() throws IOException {
-        member = evidence.closing(Cluster.of(evidence.directory(), 1))
+        member = scope.closing(Cluster.of(scope.directory(), 1))
                 .start(List.of(Program.underTest().withEnvironment(Map.of("CETERA_JAVA_OPTS", "-Xmx256m"))))
                 .member(0);
     }
@@ -66,7 +66,7 @@ class ConcurrentLargeValuesInteropTest {
 
     @Test
     void concurrentLargeGrpcRequestsAllSucceedOnASmallHeap() throws Exception {
-        var connections = Stream.generate(() -> evidence.closing(new RawConnection(member)))
+        var connections = Stream.generate(() -> scope.closing(new RawConnection(member)))
                 .limit(CLIENTS)
                 .toList();
         var put = putRequest(KEY, VALUE);

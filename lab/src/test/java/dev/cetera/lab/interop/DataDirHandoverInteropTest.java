@@ -25,7 +25,7 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
 import dev.cetera.schema.Snapshot;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -48,11 +48,11 @@ class DataDirHandoverInteropTest {
     private static final int KEYS = 2_000;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void goEtcdTakesOverTheDataDirAfterSigkill() throws Exception {
-        Member member = evidence.closing(Member.create(evidence.directory(), "solo"));
+        Member member = scope.closing(Member.create(scope.directory(), "solo"));
         member.start(Program.underTest());
         long lease;
         HashKVResponse ceteraHash;
@@ -83,7 +83,7 @@ class DataDirHandoverInteropTest {
 
     /// Has etcdctl read the whole backend with Go's bolt.
     private void assertGoBoltCanRead(Member member, long maxRevision, long minKeys) throws Exception {
-        var ctl = new Etcdctl(member, evidence.directory());
+        var ctl = new Etcdctl(member, scope.directory());
         String db = member.dataDir().resolve("member/snap/db").toString();
         var status = JsonParser.parseString(ctl.runOk("snapshot", "status", db, "-w", "json"))
                 .getAsJsonObject();
@@ -94,7 +94,7 @@ class DataDirHandoverInteropTest {
     /// Most of the file is free after a compaction, and the member shrinks it without a Defragment call.
     @Test
     void goEtcdTakesOverABackendShrunkByOnlineDefrag() throws Exception {
-        Member member = evidence.closing(Member.create(evidence.directory(), "solo"));
+        Member member = scope.closing(Member.create(scope.directory(), "solo"));
         member.start(Program.underTest());
         HashKVResponse ceteraHash;
         try (var rawConnection = new RawConnection(member)) {
@@ -119,7 +119,7 @@ class DataDirHandoverInteropTest {
     /// A file of this size has a page map, in pages that etcd takes for free ones and overwrites.
     @Test
     void goEtcdAndCeteraAlternateOnABackendWithAPageMap() throws Exception {
-        Member member = evidence.closing(Member.create(evidence.directory(), "solo"));
+        Member member = scope.closing(Member.create(scope.directory(), "solo"));
         Path db = member.dataDir().resolve("member/snap/db");
         member.start(Program.underTest());
         HashKVResponse lastHash;
@@ -190,7 +190,7 @@ class DataDirHandoverInteropTest {
 
     @Test
     void dataDirOfGoEtcd34IsServedAtClusterVersion34() throws Exception {
-        Member member = evidence.closing(Member.create(evidence.directory(), "solo"));
+        Member member = scope.closing(Member.create(scope.directory(), "solo"));
         member.start(Program.etcd());
         HashKVResponse expectedHash;
         try (var rawConnection = new RawConnection(member)) {
@@ -276,11 +276,11 @@ class DataDirHandoverInteropTest {
     /// Cetera exits at once. Go etcd opens the backend and waits for its lock indefinitely,
     /// and opens the WAL only after that.
     private void assertLockExcludes(Program owner, Program... contenderPrograms) throws Exception {
-        Member member = evidence.closing(Member.create(evidence.directory(), "solo"));
+        Member member = scope.closing(Member.create(scope.directory(), "solo"));
         member.start(owner);
         var contenders = new ArrayList<Member>();
         for (Program contenderProgram : contenderPrograms) {
-            Member contender = evidence.closing(member.withSameDataDir(contenderProgram.name()));
+            Member contender = scope.closing(member.withSameDataDir(contenderProgram.name()));
             contender.launch(contenderProgram);
             contenders.add(contender);
         }
@@ -370,7 +370,7 @@ class DataDirHandoverInteropTest {
 
     /// A member whose data directory is made of the files in the test resource folder `golden`.
     private Member memberFromGolden(String name, String golden) throws IOException {
-        Member member = evidence.closing(Member.create(evidence.directory(), name));
+        Member member = scope.closing(Member.create(scope.directory(), name));
         copy(golden + "/0000000000000000-0000000000000000.wal", member.dataDir().resolve("member/wal"));
         Path snap = member.dataDir().resolve("member/snap");
         copy(golden + "/0000000000000002-0000000000000027.snap", snap);

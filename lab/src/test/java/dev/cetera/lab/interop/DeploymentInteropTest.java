@@ -6,7 +6,7 @@ import dev.cetera.client.Client;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
@@ -20,12 +20,12 @@ class DeploymentInteropTest {
     private static final Program CETERA = Program.underTest().withFlags("--initial-cluster-release=3.7");
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void memberServesOnAUnixSocketAndToleratesEtcdVersionVariable() throws Exception {
-        var socket = "unix://" + evidence.directory().resolve("etcd.sock");
-        try (var member = Member.create(evidence.directory(), "m1")) {
+        var socket = "unix://" + scope.directory().resolve("etcd.sock");
+        try (var member = Member.create(scope.directory(), "m1")) {
             member.start(
                     CETERA.withEnvironment(Map.of("ETCD_VERSION", "v3.7.5")),
                     "--listen-client-urls=" + socket + "," + member.endpoint());
@@ -37,7 +37,7 @@ class DeploymentInteropTest {
 
     @Test
     void clientAvoidsALearnerAndClusterIdMismatchIsLogged() throws Exception {
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 1)).start(List.of(CETERA));
+        var cluster = scope.closing(Cluster.of(scope.directory(), 1)).start(List.of(CETERA));
         var voter = cluster.member(0);
         var learner = cluster.addLearner("m2", voter).start(CETERA);
         assertThat(learner.logFrom(0)).contains("\"msg\":\"established TCP streaming connection with remote peer\"");
@@ -50,7 +50,7 @@ class DeploymentInteropTest {
         }
 
         voter.kill();
-        Files.move(voter.dataDir(), evidence.directory().resolve("previous"));
+        Files.move(voter.dataDir(), scope.directory().resolve("previous"));
         voter.start(CETERA, "--initial-cluster-token=reinstalled");
         cluster.eventually(
                 "the learner logs the mismatch",

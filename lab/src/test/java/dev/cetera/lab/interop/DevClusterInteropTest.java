@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,12 +24,12 @@ class DevClusterInteropTest {
     private static final Pattern MEMBER_LINE = Pattern.compile("(?m)^s\\d: .* process (\\d+), data (\\S+),");
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void devClusterRestartsAKilledMemberAndCleansUpOnExit() throws Exception {
         int port = freePorts(4);
-        var output = evidence.directory().resolve("dev.out");
+        var output = scope.directory().resolve("dev.out");
         var dev = start(output, "--members=2", "--port=" + port);
         try {
             awaitOutput(output, "ETCDCTL_ENDPOINTS=http://127.0.0.1:" + port + ",http://127.0.0.1:" + (port + 2));
@@ -39,7 +39,7 @@ class DevClusterInteropTest {
                     MEMBER_LINE.matcher(Files.readString(output)).results().toList();
             assertThat(members).hasSize(2);
 
-            var secondOutput = evidence.directory().resolve("second.out");
+            var secondOutput = scope.directory().resolve("second.out");
             assertThat(start(secondOutput, "--members=1", "--port=" + port).waitFor())
                     .isEqualTo(1);
             assertThat(secondOutput).content().contains("choose another --port");
@@ -63,8 +63,8 @@ class DevClusterInteropTest {
 
     @Test
     void devClusterWithTlsPrintsClientCertificateVariables() throws Exception {
-        var output = evidence.directory().resolve("dev.out");
-        var dataDirFlag = "--data-dir=" + evidence.directory().resolve("data");
+        var output = scope.directory().resolve("dev.out");
+        var dataDirFlag = "--data-dir=" + scope.directory().resolve("data");
         var port = "--port=" + freePorts(2);
         var dev = start(output, "--tls", "--members=1", port, dataDirFlag);
         try {

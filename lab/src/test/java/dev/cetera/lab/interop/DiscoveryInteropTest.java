@@ -7,7 +7,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -20,11 +20,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("interop")
 class DiscoveryInteropTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void mixedClusterBootstrapsThroughV2Discovery() throws Exception {
-        try (var service = Member.create(evidence.directory(), "service").start(Program.etcd("3.3"));
+        try (var service = Member.create(scope.directory(), "service").start(Program.etcd("3.3"));
                 var http = HttpClient.newHttpClient()) {
             var url = service.endpoint() + "/v2/keys/discovery/token";
             var sizeRequest = HttpRequest.newBuilder(URI.create(url + "/_config/size?value=2"))
@@ -39,7 +39,7 @@ class DiscoveryInteropTest {
 
     @Test
     void mixedClusterBootstrapsThroughV3Discovery() throws Exception {
-        try (var service = Member.create(evidence.directory(), "service").start(Program.etcd("3.6"));
+        try (var service = Member.create(scope.directory(), "service").start(Program.etcd("3.6"));
                 var operator = Client.connect(service.endpoint())) {
             operator.kv().put("/_etcd/registry/token/_config/size", "2");
 
@@ -76,7 +76,7 @@ class DiscoveryInteropTest {
     }
 
     private Member newDiscoveryMember(String name) throws Exception {
-        var member = Member.create(evidence.directory(), name);
+        var member = Member.create(scope.directory(), name);
         member.omitInitialCluster();
         return member;
     }

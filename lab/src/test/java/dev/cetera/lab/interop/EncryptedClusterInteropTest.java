@@ -9,7 +9,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import java.nio.file.Files;
@@ -29,7 +29,7 @@ class EncryptedClusterInteropTest {
     private static final int PUTS_BEFORE_JOIN = 5600;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void ceteraInstallsASnapshotFromAGoLeaderOverTls() throws Exception {
@@ -48,11 +48,11 @@ class EncryptedClusterInteropTest {
 
     /// @param initialPrograms the initial members; the first one leads
     private Member joinLeadAndRestart(Program joinerProgram, Program... initialPrograms) throws Exception {
-        var ca = new TestCa(evidence.directory(), "authority");
+        var ca = new TestCa(scope.directory(), "authority");
         var memberCertificate = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
         var clusterTls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
-        var cluster = evidence.closing(
-                Cluster.withTls(clusterTls, evidence.directory(), initialPrograms.length, "--snapshot-count=200"));
+        var cluster = scope.closing(
+                Cluster.withTls(clusterTls, scope.directory(), initialPrograms.length, "--snapshot-count=200"));
         cluster.start(List.of(initialPrograms));
         var first = cluster.member(0);
         cluster.moveLeader(first);

@@ -7,7 +7,7 @@ import com.google.gson.JsonParser;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,16 +21,16 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("interop")
 class EtcdctlInteropTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private Member member;
     private Etcdctl ctl;
 
     @BeforeEach
     void start() throws IOException, InterruptedException {
-        member = evidence.closing(Member.create(evidence.directory(), "solo"));
+        member = scope.closing(Member.create(scope.directory(), "solo"));
         member.start(Program.underTest());
-        ctl = new Etcdctl(member, evidence.directory());
+        ctl = new Etcdctl(member, scope.directory());
     }
 
     @Test
@@ -84,11 +84,11 @@ class EtcdctlInteropTest {
     void watchReplaysHistoryAndThenStreamsNewEvents() throws Exception {
         ctl.runOk("put", "w/1", "a");
         ctl.runOk("put", "w/1", "b");
-        Path in = Files.createFile(evidence.directory().resolve("watch.in"));
-        Path out = evidence.directory().resolve("watch.out");
+        Path in = Files.createFile(scope.directory().resolve("watch.in"));
+        Path out = scope.directory().resolve("watch.out");
         Process watch = ctl.start(
-                in, out, evidence.directory().resolve("watch.err"), "watch", "w/", "--prefix", "--rev=1", "--prev-kv");
-        evidence.closing(watch::destroyForcibly);
+                in, out, scope.directory().resolve("watch.err"), "watch", "w/", "--prefix", "--rev=1", "--prev-kv");
+        scope.closing(watch::destroyForcibly);
         Await.await(
                 "history is printed",
                 Duration.ofSeconds(20),
@@ -212,14 +212,14 @@ class EtcdctlInteropTest {
         }
         ctl.runOk("compaction", "20");
         ctl.runOk("del", "k3");
-        Path file = evidence.directory().resolve("backup.db");
+        Path file = scope.directory().resolve("backup.db");
         assertThat(ctl.runOk("snapshot", "save", file.toString())).contains("Snapshot saved at " + file);
         JsonObject status = json(ctl.runOk("snapshot", "status", file.toString(), "-w", "json"));
         assertThat(status.get("revision").getAsLong()).isEqualTo(revision());
         assertThat(status.get("totalKey").getAsLong()).isGreaterThan(30);
         assertThat(status.get("hash").getAsLong()).isNotZero();
 
-        Member restored = evidence.closing(Member.create(evidence.directory(), "default"));
+        Member restored = scope.closing(Member.create(scope.directory(), "default"));
         ctl.runOk(
                 "snapshot",
                 "restore",
@@ -227,7 +227,7 @@ class EtcdctlInteropTest {
                 "--data-dir=" + restored.dataDir(),
                 "--initial-cluster=default=" + "http://localhost:2380");
         restored.start(Program.etcd());
-        assertThat(new Etcdctl(restored, evidence.directory()).runOk("get", "", "--prefix"))
+        assertThat(new Etcdctl(restored, scope.directory()).runOk("get", "", "--prefix"))
                 .isEqualTo(ctl.runOk("get", "", "--prefix"));
     }
 

@@ -28,7 +28,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -75,7 +75,7 @@ class HeapPlanInteropTest {
     private static final int INDEX_KEYS = 30_000;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     /// The connections that hold the member's memory.
     private final List<AutoCloseable> loadConnections = new ArrayList<>();
@@ -93,7 +93,7 @@ class HeapPlanInteropTest {
 
     @BeforeEach
     void start() throws IOException {
-        cluster = evidence.closing(Cluster.of(evidence.directory(), 1, "--max-txn-ops", "" + TXN_OPS))
+        cluster = scope.closing(Cluster.of(scope.directory(), 1, "--max-txn-ops", "" + TXN_OPS))
                 .start(List.of(Program.underTest().withEnvironment(Map.of("CETERA_JAVA_OPTS", "-Xmx256m"))));
         member = cluster.member(0);
     }
@@ -143,7 +143,7 @@ class HeapPlanInteropTest {
 
         endLoad();
         cluster.eventually("only the state borrows", () -> scrape().value("cetera_memory_pool_used_bytes") <= 72 * MIB);
-        var kv = evidence.closing(new RawConnection(member)).kv(WAIT_TIMEOUT);
+        var kv = scope.closing(new RawConnection(member)).kv(WAIT_TIMEOUT);
         var deleted = kv.deleteRange(deleteRangeRequest(longKey(0), longKey(5000)));
         var _ = kv.compact(CompactionRequest.newBuilder()
                 .setRevision(deleted.getHeader().getRevision())

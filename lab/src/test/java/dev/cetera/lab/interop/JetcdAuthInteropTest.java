@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import io.etcd.jetcd.ByteSequence;
@@ -37,11 +37,11 @@ class JetcdAuthInteropTest {
     private static final Duration TOKEN_IDLE_TIME = Duration.ofSeconds(2);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     /// Starts a member on which root has all permissions, and alice may read and write under `hers/`.
     private Member startMemberWithAuth(String... flags) throws IOException, InterruptedException {
-        var member = evidence.closing(Member.create(evidence.directory(), "solo"));
+        var member = scope.closing(Member.create(scope.directory(), "solo"));
         member.start(Program.underTest(), flags);
         try (var client = Client.builder().endpoints(member.endpoint()).build()) {
             var auth = client.getAuthClient();
@@ -60,7 +60,7 @@ class JetcdAuthInteropTest {
     }
 
     private Client client(Member member, String user, String password) {
-        return evidence.closing(Client.builder()
+        return scope.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .user(bytes(user))
                 .password(bytes(password))
@@ -93,7 +93,7 @@ class JetcdAuthInteropTest {
         assertDenied(kv.put(bytes("hers/1"), bytes("y")));
         get(root.getAuthClient().authDisable());
         var anonymous =
-                evidence.closing(Client.builder().endpoints(member.endpoint()).build());
+                scope.closing(Client.builder().endpoints(member.endpoint()).build());
         get(anonymous.getKVClient().put(bytes("other"), bytes("z")));
     }
 
@@ -127,7 +127,7 @@ class JetcdAuthInteropTest {
 
     @Test
     void jwtSurvivesARestartButNotAPermissionChange() throws Exception {
-        var keys = new TestCa(evidence.directory(), "authority").sign("token", CertificateSpec.of("token"));
+        var keys = new TestCa(scope.directory(), "authority").sign("token", CertificateSpec.of("token"));
         var flag = "--auth-token=jwt,sign-method=ES256,pub-key=" + keys.certificate() + ",priv-key=" + keys.key();
         var member = startMemberWithAuth(flag);
         var kv = client(member, "alice", "alice's").getKVClient();

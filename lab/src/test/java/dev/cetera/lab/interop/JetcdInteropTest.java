@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
@@ -51,20 +51,20 @@ class JetcdInteropTest {
     private static final ByteSequence FIRST_KEY = bytes("\0");
 
     @RegisterExtension
-    static final Evidence EVIDENCE = new Evidence();
+    static final TestScope SCOPE = new TestScope();
 
     private static Member member;
     private static Client client;
     private static KV kv;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @BeforeAll
     static void start() throws IOException, InterruptedException {
-        member = EVIDENCE.closing(Member.create(EVIDENCE.directory(), "solo"));
+        member = SCOPE.closing(Member.create(SCOPE.directory(), "solo"));
         member.start(Program.underTest());
-        client = EVIDENCE.closing(Client.builder().endpoints(member.endpoint()).build());
+        client = SCOPE.closing(Client.builder().endpoints(member.endpoint()).build());
         kv = client.getKVClient();
     }
 
@@ -216,9 +216,9 @@ class JetcdInteropTest {
 
     @Test
     void watchResumesAfterTheServerIsKilled() throws Exception {
-        var dedicatedMember = evidence.closing(Member.create(evidence.directory(), "mortal"));
+        var dedicatedMember = scope.closing(Member.create(scope.directory(), "mortal"));
         dedicatedMember.start(Program.underTest());
-        var dedicatedClient = evidence.closing(
+        var dedicatedClient = scope.closing(
                 Client.builder().endpoints(dedicatedMember.endpoint()).build());
         var events = new CopyOnWriteArrayList<WatchEvent>();
         var errors = new ConcurrentLinkedQueue<Throwable>();

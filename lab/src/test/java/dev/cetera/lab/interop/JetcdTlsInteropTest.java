@@ -8,7 +8,7 @@ import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import dev.cetera.tls.TestCa.SignedCertificate;
@@ -35,15 +35,15 @@ class JetcdTlsInteropTest {
     private static final ByteSequence KEY = bytes("k");
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private TestCa ca;
     private Member member;
 
     @BeforeEach
     void start() throws IOException, InterruptedException {
-        ca = new TestCa(evidence.directory(), "authority");
-        member = evidence.closing(Member.create(evidence.directory(), "solo", clusterTls(sign("member"))));
+        ca = new TestCa(scope.directory(), "authority");
+        member = scope.closing(Member.create(scope.directory(), "solo", clusterTls(sign("member"))));
         member.start(Program.underTest());
     }
 
@@ -57,7 +57,7 @@ class JetcdTlsInteropTest {
 
     /// Fails instead of trying for ever.
     private Client client(Consumer<SslContextBuilder> sslConfigurer) throws IOException {
-        return evidence.closing(Client.builder()
+        return scope.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .authority("localhost")
                 .waitForReady(false)
@@ -99,7 +99,7 @@ class JetcdTlsInteropTest {
 
     @Test
     void missingUntrustedOrExpiredCertificateIsRejected() throws Exception {
-        var otherCa = new TestCa(evidence.directory(), "stranger");
+        var otherCa = new TestCa(scope.directory(), "stranger");
         var untrusted = otherCa.sign("strange", CertificateSpec.of("client", "IP:127.0.0.1"));
         var expired =
                 ca.sign("expired", CertificateSpec.of("client", "IP:127.0.0.1").expired());
@@ -145,7 +145,7 @@ class JetcdTlsInteropTest {
     void certificatesAreReloadedWithoutARestart() throws Exception {
         var existingClient = client(clientTls(sign("client"), ca)).getKVClient();
         get(existingClient.put(KEY, bytes("1")));
-        var newCa = new TestCa(evidence.directory(), "authority");
+        var newCa = new TestCa(scope.directory(), "authority");
         newCa.sign("member", CertificateSpec.of("member", "IP:127.0.0.1", "DNS:localhost"));
         var renewed = newCa.sign("client", CertificateSpec.of("client", "IP:127.0.0.1"));
         Await.await("clients of the new CA are accepted", TIMEOUT, () -> {

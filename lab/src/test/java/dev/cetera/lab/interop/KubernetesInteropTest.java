@@ -15,7 +15,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import java.util.ArrayList;
@@ -36,16 +36,16 @@ class KubernetesInteropTest {
     private static final int OBJECT_BYTES = 50_000;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void listsComeFromTheCacheAndASecondMemberJoinsAsALearner() throws Exception {
-        var ca = new TestCa(evidence.directory(), "etcd-ca");
+        var ca = new TestCa(scope.directory(), "etcd-ca");
         var memberCertificate = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
         var tls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
-        var cluster = evidence.closing(Cluster.withTls(
+        var cluster = scope.closing(Cluster.withTls(
                 tls,
-                evidence.directory(),
+                scope.directory(),
                 1,
                 "--snapshot-count=10000",
                 "--feature-gates=InitialCorruptCheck=true",
@@ -53,7 +53,7 @@ class KubernetesInteropTest {
         var cetera = Program.underTest().withEnvironment(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.6"));
         cluster.start(List.of(cetera));
         var first = cluster.member(0);
-        var api = evidence.closing(new ApiServer(evidence.directory(), tls, first.endpoint()));
+        var api = scope.closing(new ApiServer(scope.directory(), tls, first.endpoint()));
         api.awaitReady();
         cluster.eventually("the default namespace exists", () -> create(api, "object-0") == 201);
         for (int i = 1; i < OBJECTS; i++) {
@@ -96,15 +96,14 @@ class KubernetesInteropTest {
 
     @Test
     void apiServerSurvivesARollingRestartOfAMixedCluster() throws Exception {
-        var ca = new TestCa(evidence.directory(), "etcd-ca");
+        var ca = new TestCa(scope.directory(), "etcd-ca");
         var memberCertificate = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
         var tls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
-        var cluster =
-                evidence.closing(Cluster.withTls(tls, evidence.directory(), 3, "--watch-progress-notify-interval=5s"));
+        var cluster = scope.closing(Cluster.withTls(tls, scope.directory(), 3, "--watch-progress-notify-interval=5s"));
         var cetera = Program.underTest().withFlags("--initial-cluster-release=3.7");
         cluster.start(List.of(Program.etcd("3.7"), cetera, Program.etcd("3.7")));
         var endpoints = cluster.members().stream().map(Member::endpoint).collect(Collectors.joining(","));
-        var api = evidence.closing(new ApiServer(evidence.directory(), tls, endpoints));
+        var api = scope.closing(new ApiServer(scope.directory(), tls, endpoints));
         api.awaitReady();
         var createdNames = new ArrayList<String>();
         createNext(cluster, api, createdNames);
@@ -144,15 +143,15 @@ class KubernetesInteropTest {
     @Test
     void apiServerWatchSurvivesAMassDeleteInOneRevision() throws Exception {
         int objectCount = Integer.getInteger("cetera.objects", 2_000);
-        var ca = new TestCa(evidence.directory(), "etcd-ca");
+        var ca = new TestCa(scope.directory(), "etcd-ca");
         var memberCertificate = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
         var tls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
-        var cluster = evidence.closing(Cluster.withTls(tls, evidence.directory(), 1));
+        var cluster = scope.closing(Cluster.withTls(tls, scope.directory(), 1));
         cluster.start(List.of(Program.underLoad()
                 .withEnvironment(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.7", "CETERA_JAVA_OPTS", "-Xmx256m"))));
         var store = cluster.connection(cluster.member(0));
-        var api = evidence.closing(
-                new ApiServer(evidence.directory(), tls, cluster.member(0).endpoint()));
+        var api = scope.closing(
+                new ApiServer(scope.directory(), tls, cluster.member(0).endpoint()));
         api.awaitReady();
         int objectBytes = Math.max(500, 48_000_000 / objectCount);
         cluster.eventually("the default namespace exists", () -> create(api, objectName(0), objectBytes) == 201);

@@ -19,7 +19,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.HashSet;
@@ -44,10 +44,10 @@ class LargeRevisionInteropTest {
             .withEnvironment(Map.of("CETERA_JAVA_OPTS", "-Xmx96m", "ETCD_INITIAL_CLUSTER_RELEASE", "3.7"));
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private Cluster start(Program... programs) throws IOException {
-        return evidence.closing(Cluster.of(evidence.directory(), programs.length, "--max-txn-ops", "" + TXN_OPS))
+        return scope.closing(Cluster.of(scope.directory(), programs.length, "--max-txn-ops", "" + TXN_OPS))
                 .start(List.of(programs));
     }
 

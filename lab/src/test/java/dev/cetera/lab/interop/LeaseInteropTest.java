@@ -15,7 +15,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.time.Duration;
@@ -38,13 +38,13 @@ class LeaseInteropTest {
     private static final long SHORT_TTL_SECONDS = 4;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private Cluster cluster;
 
     @BeforeEach
     void start() throws IOException {
-        cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(CETERA, ETCD, CETERA));
+        cluster = scope.closing(Cluster.of(scope.directory(), 3)).start(List.of(CETERA, ETCD, CETERA));
     }
 
     @Test
@@ -52,7 +52,7 @@ class LeaseInteropTest {
         cluster.moveLeader(cluster.member(0));
         long renewedLease = grant(cluster.member(1), SHORT_TTL_SECONDS, "renewed");
         long longLease = grant(cluster.member(2), 3600, "patient");
-        var renewer = evidence.closing(new LeaseRenewer(cluster, renewedLease));
+        var renewer = scope.closing(new LeaseRenewer(cluster, renewedLease));
 
         assertRemainingTtlOnEveryMember(longLease);
         // Leadership moves between Cetera and Go members, by kills and by transfers.

@@ -7,7 +7,7 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.CommandLines.Line;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -83,25 +83,25 @@ class LongRunningCommandsInteropTest {
             Invocation.of("watch -i").withInput("watch").withEnvironment(Map.of("ETCDCTL_WATCH_KEY", "w/1")));
 
     @RegisterExtension
-    static final Evidence EVIDENCE = new Evidence();
+    static final TestScope SCOPE = new TestScope();
 
     /// For all tests that leave it running, and neither count its revisions nor look at all of its keys.
     private static Member shared;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @BeforeAll
     static void start() throws IOException, InterruptedException {
-        shared = EVIDENCE.closing(Member.create(EVIDENCE.directory(), "shared")).start(Program.underTest());
+        shared = SCOPE.closing(Member.create(SCOPE.directory(), "shared")).start(Program.underTest());
     }
 
     private Member startMember(String name) throws IOException, InterruptedException {
-        return evidence.closing(Member.create(evidence.directory(), name)).start(Program.underTest());
+        return scope.closing(Member.create(scope.directory(), name)).start(Program.underTest());
     }
 
     private CommandLines cli(Member member) {
-        return new CommandLines(member.endpoint(), evidence.directory());
+        return new CommandLines(member.endpoint(), scope.directory());
     }
 
     private static void runOk(CommandLines cli, String... commands) {
@@ -149,12 +149,12 @@ class LongRunningCommandsInteropTest {
     }
 
     private RunningCommand start(Member member, List<String> program, Invocation invocation) throws IOException {
-        var out = Files.createTempFile(evidence.directory(), "standing-", ".out");
-        var err = Files.createTempFile(evidence.directory(), "standing-", ".err");
+        var out = Files.createTempFile(scope.directory(), "standing-", ".out");
+        var err = Files.createTempFile(scope.directory(), "standing-", ".err");
         var builder = builder(member, program, invocation)
                 .redirectOutput(out.toFile())
                 .redirectError(err.toFile());
-        var started = evidence.closing(new RunningCommand(invocation, builder.start(), out, err));
+        var started = scope.closing(new RunningCommand(invocation, builder.start(), out, err));
         if (!invocation.input().isEmpty()) {
             // Left open: at the end of the input an interactive watch ends.
             var in = started.process().getOutputStream();
@@ -292,7 +292,7 @@ class LongRunningCommandsInteropTest {
                 var process = builder(member, program, Invocation.of(line))
                         .redirectError(ProcessBuilder.Redirect.DISCARD)
                         .start();
-                evidence.closing(process::destroyForcibly);
+                scope.closing(process::destroyForcibly);
                 process.getInputStream().close();
                 Await.await(program + " " + line, TIMEOUT, () -> {
                     runOk(cli, "put w/1 a");
@@ -319,7 +319,7 @@ class LongRunningCommandsInteropTest {
         var member = shared;
         var cli = cli(member);
         for (var program : List.of(etcdctl(), ceteractl())) {
-            var releaseFile = evidence.directory().resolve("may-end");
+            var releaseFile = scope.directory().resolve("may-end");
             var lock = startLock(member, program, "lock l", releaseFile);
             lock.process().destroy();
             assertThat(lock.process().waitFor(1, SECONDS)).isFalse();
@@ -337,7 +337,7 @@ class LongRunningCommandsInteropTest {
     @Test
     void sigtermAbortsAnUnlockThatGetsNoResponse() throws Exception {
         var member = startMember("solo");
-        var releaseFile = evidence.directory().resolve("may-end");
+        var releaseFile = scope.directory().resolve("may-end");
         var lock = startLock(member, ceteractl(), "lock l --ttl 600", releaseFile);
         member.kill();
         Files.createFile(releaseFile);

@@ -7,7 +7,7 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.Writers;
 import dev.cetera.lab.cluster.Writers.Pace;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -22,12 +22,12 @@ class MembershipInteropTest {
     private static final int WRITES_PER_STEP = 25;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     /// A new Cetera member replaces a Go member, then a new Go member replaces a Cetera member.
     @Test
     void goAndCeteraMembersReplaceEachOtherUnderWrites() throws Exception {
-        Cluster cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(ETCD, CETERA, ETCD));
+        Cluster cluster = scope.closing(Cluster.of(scope.directory(), 3)).start(List.of(ETCD, CETERA, ETCD));
         try (Writers writers = Writers.start(cluster.members(), Pace.LIGHT, 2)) {
             Member goMember = cluster.member(0);
             replace(cluster, goMember, cluster.member(1), "m4", CETERA);
@@ -64,7 +64,7 @@ class MembershipInteropTest {
     /// directions, during writes.
     @Test
     void goAndCeteraTakeOverEachOthersDataDirInALiveCluster() throws Exception {
-        Cluster cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(ETCD, CETERA, CETERA));
+        Cluster cluster = scope.closing(Cluster.of(scope.directory(), 3)).start(List.of(ETCD, CETERA, CETERA));
         try (Writers writers = Writers.start(cluster.members(), Pace.LIGHT, 3)) {
             for (int index = 0; index < 2; index++) {
                 Member member = cluster.member(index);

@@ -8,7 +8,7 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.VerifyingWatcher;
 import dev.cetera.lab.cluster.Writers;
 import dev.cetera.lab.cluster.Writers.Pace;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,7 +25,7 @@ class MixedClusterInteropTest {
     private static final int WRITES_PER_STEP = 25;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void oneCeteraAndTwoGoMembersLoseNoWriteAcrossFailovers() throws Exception {
@@ -38,10 +38,10 @@ class MixedClusterInteropTest {
     }
 
     private void electAndKillEachMember(List<Program> programs) throws Exception {
-        Cluster cluster = evidence.closing(Cluster.of(evidence.directory(), programs.size()));
+        Cluster cluster = scope.closing(Cluster.of(scope.directory(), programs.size()));
         cluster.start(programs);
-        Writers writers = evidence.closing(Writers.start(cluster.members(), Pace.LIGHT, 1));
-        VerifyingWatcher verifyingWatcher = evidence.closing(VerifyingWatcher.start(cluster.members(), 0));
+        Writers writers = scope.closing(Writers.start(cluster.members(), Pace.LIGHT, 1));
+        VerifyingWatcher verifyingWatcher = scope.closing(VerifyingWatcher.start(cluster.members(), 0));
 
         for (Member member : cluster.members()) {
             cluster.moveLeader(member);

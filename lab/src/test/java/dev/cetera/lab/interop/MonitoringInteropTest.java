@@ -26,7 +26,7 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.prometheus.MemberMetrics;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import java.nio.charset.StandardCharsets;
@@ -65,15 +65,15 @@ class MonitoringInteropTest {
             "CeteraDiskAlmostFull");
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void exportsEverySeriesOfEtcdWithItsTypeLabelsAndBuckets() throws Exception {
         var etcd = Program.etcd("3.7");
         var cetera = Program.underTest().withFlags("--initial-cluster-release=3.7");
-        var etcdCluster = evidence.closing(
-                Cluster.of(Files.createDirectory(evidence.directory().resolve("etcd")), 3));
-        var ceteraCluster = evidence.closing(Cluster.of(evidence.directory(), 3));
+        var etcdCluster =
+                scope.closing(Cluster.of(Files.createDirectory(scope.directory().resolve("etcd")), 3));
+        var ceteraCluster = scope.closing(Cluster.of(scope.directory(), 3));
         for (var cluster : List.of(etcdCluster, ceteraCluster)) {
             cluster.start(Collections.nCopies(3, cluster == ceteraCluster ? cetera : etcd));
             generateLoad(cluster);
@@ -178,8 +178,8 @@ class MonitoringInteropTest {
         assertThat(findGroups("alertname: (\\w+), eval_time: \\w+, exp_alerts: \\[]", cases))
                 .isEqualTo(alerts);
 
-        Files.copy(ALERTS, evidence.directory().resolve("alerts.yaml"));
-        var file = Files.writeString(evidence.directory().resolve("alerts-test.yaml"), cases);
+        Files.copy(ALERTS, scope.directory().resolve("alerts.yaml"));
+        var file = Files.writeString(scope.directory().resolve("alerts-test.yaml"), cases);
         var promtool = ReferencePrograms.path("promtool", "promtool").toString();
         var process = new ProcessBuilder(promtool, "test", "rules", file.toString())
                 .redirectErrorStream(true)
@@ -196,7 +196,7 @@ class MonitoringInteropTest {
 
     @Test
     void prometheusEvaluatesEveryRuleAndDashboardQuery() throws Exception {
-        var directory = evidence.directory();
+        var directory = scope.directory();
         var ca = new TestCa(directory, "ca");
         var memberCertificate = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
         var tls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
@@ -205,13 +205,13 @@ class MonitoringInteropTest {
                   - prefix: /limited/
                     max-bytes: 1000
                 """);
-        var cluster = evidence.closing(Cluster.withTls(tls, directory, 3, "--initial-cluster-release=latest"));
+        var cluster = scope.closing(Cluster.withTls(tls, directory, 3, "--initial-cluster-release=latest"));
         cluster.start(cluster.members().stream()
                 .map(member -> Program.underTest()
                         .withFlags("--limits-file=" + limits, "--audit-log-path=" + member.log() + ".audit"))
                 .toList());
         var prometheus =
-                evidence.closing(new Prometheus(directory, configuration(cluster, tls, startRecorder(cluster, tls))));
+                scope.closing(new Prometheus(directory, configuration(cluster, tls, startRecorder(cluster, tls))));
         awaitResult(prometheus, "count(count_over_time(up[1m]) > 1 and up == 1) == 4");
         generateLoad(cluster);
         awaitResult(prometheus, "count(increase(grpc_server_started_total{grpc_method='Put'}[1m]) > 0) == 3");
@@ -270,8 +270,8 @@ class MonitoringInteropTest {
         try (var freePort = Ports.reserve()) {
             address = "127.0.0.1:" + freePort.getLocalPort();
         }
-        var directory = evidence.directory();
-        evidence.closing(BackupProcess.start(
+        var directory = scope.directory();
+        scope.closing(BackupProcess.start(
                         directory,
                         cluster.members(),
                         "--listen-metrics=" + address,

@@ -11,7 +11,7 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
 import dev.cetera.lab.interop.CommandLines.Line;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -22,16 +22,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("interop")
 class NoPasswordInteropTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @ParameterizedTest
     @ValueSource(strings = {"3.3", "3.4", "3.5", "3.6", "3.7"})
     void userWithoutPasswordCannotLogInWithAnEmptyOne(String release) throws Exception {
-        var member = evidence.closing(Member.create(evidence.directory(), "a")).start(Program.etcd(release));
+        var member = scope.closing(Member.create(scope.directory(), "a")).start(Program.etcd(release));
         var client = Client.builder().endpoints(member.endpoint()).timeout(Cluster.WAIT_TIMEOUT);
-        var auth = evidence.closing(client.connect()).auth();
+        var auth = scope.closing(client.connect()).auth();
         auth.addUserWithoutPassword("by-client");
-        var result = new CommandLines(member.endpoint(), evidence.directory())
+        var result = new CommandLines(member.endpoint(), scope.directory())
                 .ceteractl(Line.of("user add by-ceteractl --no-password"));
         assertThat(result.code()).as(result.err()).isZero();
         auth.addUser("root", "secret");
@@ -40,7 +40,7 @@ class NoPasswordInteropTest {
         auth.enable();
 
         var authStub = AuthGrpc.newBlockingStub(
-                evidence.closing(new RawConnection(member)).channel());
+                scope.closing(new RawConnection(member)).channel());
         for (var name : List.of("by-client", "by-ceteractl")) {
             var login = AuthenticateRequest.newBuilder().setName(name).build();
             assertThatThrownBy(() -> authStub.authenticate(login))

@@ -12,7 +12,7 @@ import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.lab.interop.CommandLines.Line;
 import dev.cetera.lab.interop.CommandLines.Result;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import java.nio.file.Files;
@@ -31,12 +31,12 @@ class OutputReleaseInteropTest {
     private static final List<String> FORMATS = List.of("simple", "json", "fields", "table");
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private final SoftAssertions softly = new SoftAssertions();
 
     private Member start() throws Exception {
-        var member = evidence.closing(Member.create(evidence.directory(), "a"));
+        var member = scope.closing(Member.create(scope.directory(), "a"));
         return member.start(
                 Program.etcd("3.7"), "--unsafe-no-fsync", "--bcrypt-cost=4", "--strict-reconfig-check=false");
     }
@@ -70,7 +70,7 @@ class OutputReleaseInteropTest {
 
     @Test
     void commandsPrintWhatEtcdctlPrints() throws Exception {
-        var cli = new CommandLines(start().endpoint(), evidence.directory());
+        var cli = new CommandLines(start().endpoint(), scope.directory());
         var lease = runOk(cli, "lease grant 3600").split(" ", -1)[1];
         for (int i = 0; i < 25; i++) {
             runOk(cli, "put k" + i + " v" + i + " --lease=" + lease);
@@ -142,7 +142,7 @@ class OutputReleaseInteropTest {
     @Test
     void credentialsAndAlarmsAreHandledAsByEtcdctl() throws Exception {
         var member = start();
-        var cli = new CommandLines(member.endpoint(), evidence.directory());
+        var cli = new CommandLines(member.endpoint(), scope.directory());
         runOk(cli, "user add root --new-user-password=a:b");
         runOk(cli, "user add team:billing --no-password");
         runOk(cli, "auth enable");
@@ -184,10 +184,10 @@ class OutputReleaseInteropTest {
     @Test
     void aMirrorStartsAtARevisionAndSplitsTransactions() throws Exception {
         var source = start();
-        var destination = evidence.closing(Member.create(evidence.directory(), "b"))
+        var destination = scope.closing(Member.create(scope.directory(), "b"))
                 .start(Program.etcd("3.7"), "--max-txn-ops=2", "--bcrypt-cost=4");
-        var sourceCli = new CommandLines(source.endpoint(), evidence.directory());
-        var destinationCli = new CommandLines(destination.endpoint(), evidence.directory());
+        var sourceCli = new CommandLines(source.endpoint(), scope.directory());
+        var destinationCli = new CommandLines(destination.endpoint(), scope.directory());
         runOk(destinationCli, "user add root:secret");
         runOk(destinationCli, "auth enable");
         runOk(sourceCli, "put early 1");
@@ -215,18 +215,18 @@ class OutputReleaseInteropTest {
     @Test
     void fileCommandsPrintWhatEtcdutlPrints() throws Exception {
         var member = start();
-        var cli = new CommandLines(member.endpoint(), evidence.directory());
+        var cli = new CommandLines(member.endpoint(), scope.directory());
         for (var arguments : List.of(
                 "put a 1", "put a 2", "put b 1", "put gone 1", "del gone", "compaction 4 --physical", "put a 3")) {
             runOk(cli, arguments);
         }
-        var file = evidence.directory().resolve("backup.db");
+        var file = scope.directory().resolve("backup.db");
         assertThat(runOk(cli, "snapshot save " + file + " --output-release=3.7"))
                 .endsWith("\nServer version 3.7.0\n");
         member.terminate();
         var savedBytes = Files.readAllBytes(file);
         var database = member.dataDir().resolve("member/snap/db");
-        var offlineCli = new CommandLines("", evidence.directory());
+        var offlineCli = new CommandLines("", scope.directory());
 
         for (var format : FORMATS) {
             compare(

@@ -24,7 +24,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -51,12 +51,12 @@ class OverloadInteropTest {
     private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private final Program program = Program.underTest().withEnvironment(Map.of("CETERA_JAVA_OPTS", "-Xmx128m"));
 
     private Cluster start(int size, String... flags) throws Exception {
-        return evidence.closing(Cluster.of(evidence.directory(), size))
+        return scope.closing(Cluster.of(scope.directory(), size))
                 .start(Collections.nCopies(size, program.withFlags(flags)));
     }
 
@@ -102,7 +102,7 @@ class OverloadInteropTest {
         var stubs = new ArrayList<KVGrpc.KVFutureStub>();
         for (int i = 0; i < 10; i++) {
             var kv = KVGrpc.newFutureStub(
-                    evidence.closing(new RawConnection(member)).channel());
+                    scope.closing(new RawConnection(member)).channel());
             stubs.add(kv);
             for (int j = 0; j < 30; j++) {
                 puts.add(kv.put(request));
@@ -136,7 +136,7 @@ class OverloadInteropTest {
                                 + "A".repeat(700_000))
                         .getBytes(StandardCharsets.US_ASCII);
         for (int i = 0; i < 150; i++) {
-            evidence.closing(new Socket(endpoint.getHost(), endpoint.getPort()))
+            scope.closing(new Socket(endpoint.getHost(), endpoint.getPort()))
                     .getOutputStream()
                     .write(partialRequest);
         }
@@ -186,7 +186,7 @@ class OverloadInteropTest {
             cluster.eventually(
                     "a put succeeds", () -> put(connection, KEY, MEGABYTE).isOk());
         }
-        var unreadConnection = evidence.closing(new RawConnection(member));
+        var unreadConnection = scope.closing(new RawConnection(member));
         for (int i = 0; i < 150; i++) {
             watch(unreadConnection, new LinkedBlockingQueue<>(), 1).sendMessage(createRequest(KEY, 1));
         }
@@ -204,8 +204,8 @@ class OverloadInteropTest {
         // A short log keeps the leader from sending entries from its WAL.
         var cluster = start(3, "--snapshot-catchup-entries=10");
         var leader = cluster.leader();
-        var writer = cluster.connection(cluster.others(leader).getFirst());
-        var lagging = cluster.others(leader).getLast();
+        var writer = cluster.connection(cluster.membersExcept(leader).getFirst());
+        var lagging = cluster.membersExcept(leader).getLast();
         var prefix = ByteString.copyFromUtf8("large/");
         var keys = new ArrayList<ByteString>();
         long lease = grant(writer);

@@ -6,7 +6,7 @@ import dev.cetera.config.Config;
 import dev.cetera.embed.Cetera;
 import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.interop.CommandLines.Line;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import dev.cetera.tls.TestCa.SignedCertificate;
@@ -21,11 +21,11 @@ class PeerCertificateUpgradeTest {
     private static final CertificateSpec VALID_CERTIFICATE = CertificateSpec.of("member", "IP:127.0.0.1");
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void theUpgradeIsRefusedUntilEveryPeerCertificateIsValidForClients() throws Exception {
-        var ca = new TestCa(evidence.directory(), "ca");
+        var ca = new TestCa(scope.directory(), "ca");
         var urls = List.of("https://127.0.0.1:" + freePort(), "https://127.0.0.1:" + freePort());
         var certificates = new ArrayList<SignedCertificate>();
         var members = new ArrayList<Cetera>();
@@ -35,7 +35,7 @@ class PeerCertificateUpgradeTest {
             var clientUrl = "http://127.0.0.1:" + freePort();
             var config = Config.ofFlags(
                     "--name=m" + i,
-                    "--data-dir=" + evidence.directory().resolve("data" + i),
+                    "--data-dir=" + scope.directory().resolve("data" + i),
                     "--initial-cluster=m0=" + urls.get(0) + ",m1=" + urls.get(1),
                     "--listen-peer-urls=" + urls.get(i),
                     "--initial-advertise-peer-urls=" + urls.get(i),
@@ -44,8 +44,7 @@ class PeerCertificateUpgradeTest {
                     "--peer-cert-file=" + memberCertificate.certificate(),
                     "--peer-key-file=" + memberCertificate.key(),
                     "--peer-trusted-ca-file=" + ca.file());
-            members.add(
-                    evidence.closing(Cetera.start(config, cause -> System.err.println("a member stopped: " + cause))));
+            members.add(scope.closing(Cetera.start(config, cause -> System.err.println("a member stopped: " + cause))));
         }
         for (var member : members) {
             member.awaitServing(60_000);
@@ -53,7 +52,7 @@ class PeerCertificateUpgradeTest {
         var commands = new CommandLines(
                 "http://127.0.0.1:"
                         + members.getFirst().clientAddresses().getFirst().getPort(),
-                evidence.directory());
+                scope.directory());
         var upgrade = Line.of("--command-timeout=30s --dial-timeout=30s cluster upgrade 3.4");
 
         for (int i = 0; i < members.size(); i++) {

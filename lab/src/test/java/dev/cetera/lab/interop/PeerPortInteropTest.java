@@ -11,7 +11,7 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.StateDigest;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.Socket;
@@ -54,7 +54,7 @@ class PeerPortInteropTest {
     private static final String UNKNOWN_MEMBER_ID = "deadbeef00000001";
 
     @RegisterExtension
-    static final Evidence EVIDENCE = new Evidence();
+    static final TestScope SCOPE = new TestScope();
 
     private static Cluster cluster;
 
@@ -74,8 +74,7 @@ class PeerPortInteropTest {
     @BeforeAll
     static void start() throws Exception {
         // Long enough that a busy machine causes no election.
-        cluster = EVIDENCE.closing(
-                        Cluster.of(EVIDENCE.directory(), 3, "--election-timeout=5000", "--heartbeat-interval=500"))
+        cluster = SCOPE.closing(Cluster.of(SCOPE.directory(), 3, "--election-timeout=5000", "--heartbeat-interval=500"))
                 .start(Collections.nCopies(3, Program.underTest()));
     }
 
@@ -88,8 +87,8 @@ class PeerPortInteropTest {
             }
         }
         leader = cluster.leader();
-        target = cluster.others(leader).getFirst();
-        otherFollower = cluster.others(leader).getLast();
+        target = cluster.membersExcept(leader).getFirst();
+        otherFollower = cluster.membersExcept(leader).getLast();
         put(leader, 50);
         expectedState = state();
         logOffset = target.logLength();
@@ -364,9 +363,9 @@ class PeerPortInteropTest {
     @Test
     void cloneWithTheSameMemberIdDoesNotDisruptTheCluster() throws Exception {
         target.terminate();
-        copy(target.dataDir(), EVIDENCE.directory().resolve("copy.etcd"));
+        copy(target.dataDir(), SCOPE.directory().resolve("copy.etcd"));
         target.start(target.program());
-        try (Member copy = Member.create(EVIDENCE.directory(), "copy")) {
+        try (Member copy = Member.create(SCOPE.directory(), "copy")) {
             // With the cluster's timeouts: shorter ones would have it campaign again and again.
             copy.launch(
                     target.program(), "--name=" + target.name(), "--election-timeout=5000", "--heartbeat-interval=500");

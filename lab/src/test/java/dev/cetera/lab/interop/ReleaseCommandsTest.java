@@ -52,7 +52,7 @@ class ReleaseCommandsTest {
     }
 
     @Test
-    void theReleaseChangesOnlyOnAValidRequest() {
+    void invalidOrDryRunUpgradeKeepsTheClusterVersion() {
         assertFails("cluster upgrade", 128, "exactly one release is needed: expected 3.3 to 3.7, or latest");
         assertFails("cluster downgrade 3.2", 128, "unsupported release \"3.2\"");
         assertFails("cluster upgrade 3.6 -w json", 4, "json not supported");

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -24,24 +24,24 @@ class ReleasedBackupInteropTest {
     private static final String ROOT_USER_FLAG = "--user=root:root-password";
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void backupChainOfAReleasedVersionIsContinuedAndRestores() throws Exception {
-        var dir = evidence.directory();
-        var member = evidence.closing(Member.create(dir, "source"));
+        var dir = scope.directory();
+        var member = scope.closing(Member.create(dir, "source"));
         unzip(new GZIPInputStream(fixture("data-dir.zip.gz")), member.dataDir());
         unzip(fixture("continuous.zip"), dir.resolve("backups"));
         member.start(Program.underTest());
 
-        var backup = evidence.closing(BackupProcess.start(dir, List.of(member), ROOT_USER_FLAG));
+        var backup = scope.closing(BackupProcess.start(dir, List.of(member), ROOT_USER_FLAG));
         Ceteractl.forMember(member).withFlags(ROOT_USER_FLAG).runOk("put after upgrade");
         backup.awaitRestorable(1, 13);
         assertThat(backup.terminate()).isZero();
 
         assertThat(backup.runOk("list").lines()).singleElement().asString().contains(", 10, 13, ");
         assertThat(backup.runOk("verify")).contains("chain 1: ok");
-        var restored = evidence.closing(Member.create(dir, "restored"));
+        var restored = scope.closing(Member.create(dir, "restored"));
         backup.restore(List.of(restored), "--to-latest");
         assertThat(Ceteractl.forMember(restored.start(Program.underTest()))
                         .withFlags(ROOT_USER_FLAG)

@@ -8,7 +8,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.CommandLines.Line;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,13 +23,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("interop")
 class RestoreInteropTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void mixedClusterStartsFromASnapshotRestoredByEtcdctl() throws Exception {
-        Path dir = evidence.directory();
+        Path dir = scope.directory();
         Program cetera = Program.underTest();
-        Cluster original = evidence.closing(Cluster.of(Files.createDirectory(dir.resolve("lost")), 1))
+        Cluster original = scope.closing(Cluster.of(Files.createDirectory(dir.resolve("lost")), 1))
                 .start(List.of(cetera));
         var originalCtl = new Etcdctl(original.member(0), dir);
         String lease = originalCtl.runOk("lease", "grant", "3600").split(" ", -1)[1];
@@ -42,7 +42,7 @@ class RestoreInteropTest {
         originalCtl.runOk("snapshot", "save", backup);
         original.member(0).kill();
 
-        Cluster restored = evidence.closing(Cluster.of(Files.createDirectory(dir.resolve("restored")), 3));
+        Cluster restored = scope.closing(Cluster.of(Files.createDirectory(dir.resolve("restored")), 3));
         String initialCluster = restored.members().stream()
                 .map(member -> member.name() + "=" + member.peerUrl())
                 .collect(Collectors.joining(","));
@@ -73,8 +73,8 @@ class RestoreInteropTest {
     @ParameterizedTest
     @ValueSource(strings = {"3.5", "3.6", "3.7"})
     void aRestoredSnapshotStartsUnderItsGoReleaseAndUnderCetera(String release) throws Exception {
-        Path dir = evidence.directory();
-        var original = evidence.closing(Member.create(dir, "lost")).start(Program.etcd(release));
+        Path dir = scope.directory();
+        var original = scope.closing(Member.create(dir, "lost")).start(Program.etcd(release));
         var originalCtl = new CommandLines(original.endpoint(), dir);
         var backup = dir.resolve("backup.db");
         for (var line : Line.parseAll("put key old\nput key new\nsnapshot save " + backup)) {
@@ -83,7 +83,7 @@ class RestoreInteropTest {
         original.kill();
 
         for (var program : List.of(Program.etcd(release), Program.underTest())) {
-            var member = evidence.closing(Member.create(Files.createTempDirectory(dir, "restored"), "new"));
+            var member = scope.closing(Member.create(Files.createTempDirectory(dir, "restored"), "new"));
             var cli = new CommandLines(member.endpoint(), dir);
             var result =
                     cli.ceteractl(Line.of("snapshot restore " + backup + " --name=new --data-dir=" + member.dataDir()

@@ -13,7 +13,7 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.proxy.Conditions;
 import dev.cetera.lab.proxy.Network;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.File;
 import java.nio.file.Files;
 import java.util.List;
@@ -33,7 +33,7 @@ class ResumedTransferInteropTest {
     private static final long PARTIAL_BYTES = 3 << 20;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private final Network network = new Network();
 
@@ -61,8 +61,8 @@ class ResumedTransferInteropTest {
     }
 
     private Cluster filledCluster() throws Exception {
-        evidence.closing(network);
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 1, "--snapshot-count=10"));
+        scope.closing(network);
+        var cluster = scope.closing(Cluster.of(scope.directory(), 1, "--snapshot-count=10"));
         cluster.start(List.of(CETERA.withFlags("--initial-cluster-release=3.7", "--snapshot-catchup-entries=1")))
                 .registerIds(network);
         var connection = cluster.connection(cluster.member(0));

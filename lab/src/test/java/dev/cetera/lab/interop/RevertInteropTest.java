@@ -13,7 +13,7 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.CommandLines.Line;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -32,10 +32,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("interop")
 class RevertInteropTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private Client client(Member member) {
-        return evidence.closing(Client.builder()
+        return scope.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .timeout(Cluster.WAIT_TIMEOUT)
                 .connect());
@@ -73,7 +73,7 @@ class RevertInteropTest {
     @ParameterizedTest
     @ValueSource(strings = {"cetera", "etcd-3.7"})
     void revertRestoresThePrefixAndLeavesOtherKeysUnchanged(String program) throws Exception {
-        var member = evidence.closing(Member.create(evidence.directory(), "member"))
+        var member = scope.closing(Member.create(scope.directory(), "member"))
                 .start(Program.underTest(program), "--election-timeout=500", "--max-txn-ops=20");
         var client = client(member);
         var kv = client.kv();
@@ -100,7 +100,7 @@ class RevertInteropTest {
         kv.delete(Key.of("p/ending"));
         client.lease().revoke(revokedLease);
         var damagedContents = contents(client);
-        var cli = new CommandLines(member.endpoint(), evidence.directory());
+        var cli = new CommandLines(member.endpoint(), scope.directory());
         var revert = "backup revert --prefix=p/ --to-revision=" + targetRevision;
 
         var dryRun = cli.ceteractl(Line.of(revert + " --dry-run --yes"));
@@ -147,8 +147,8 @@ class RevertInteropTest {
 
     @Test
     void revertWaitsOnRateLimitsFailsOnQuotaAndRestoresLargeValues() throws Exception {
-        var limits = Files.writeString(evidence.directory().resolve("limits.yaml"), "limits: []");
-        var member = evidence.closing(Member.create(evidence.directory(), "member"))
+        var limits = Files.writeString(scope.directory().resolve("limits.yaml"), "limits: []");
+        var member = scope.closing(Member.create(scope.directory(), "member"))
                 .start(
                         Program.underTest(),
                         "--election-timeout=500",
@@ -172,7 +172,7 @@ class RevertInteropTest {
                   - {prefix: zero/, writes-per-second: 0, read-bytes-per-second: 1GiB}
                   - {prefix: probe, read-bytes-per-second: 0}
                 """);
-        var cli = new CommandLines(member.endpoint(), evidence.directory());
+        var cli = new CommandLines(member.endpoint(), scope.directory());
         Await.await(
                 "the limits apply",
                 Cluster.WAIT_TIMEOUT,

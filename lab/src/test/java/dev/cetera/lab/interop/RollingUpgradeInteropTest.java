@@ -8,7 +8,7 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.VerifyingWatcher;
 import dev.cetera.lab.cluster.Writers;
 import dev.cetera.lab.cluster.Writers.Pace;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -28,7 +28,7 @@ class RollingUpgradeInteropTest {
     private static final int WRITES_PER_STEP = 30;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     /// One upgrade, with the versions that the programs report: x.y.z for servers, x.y for clusters.
     record Upgrade(Program from, Program to, String fromVersion, String toVersion) {
@@ -67,15 +67,14 @@ class RollingUpgradeInteropTest {
     @ParameterizedTest
     @MethodSource("upgrades")
     void membersAreReplacedOneByOneUnderConstantWrites(Upgrade upgrade) throws Exception {
-        Cluster cluster =
-                evidence.closing(Cluster.of(evidence.directory(), 3)).start(Collections.nCopies(3, upgrade.from()));
-        Writers writers = evidence.closing(Writers.start(cluster.members(), Pace.LIGHT, 4));
-        VerifyingWatcher verifyingWatcher = evidence.closing(VerifyingWatcher.start(cluster.members(), 2));
+        Cluster cluster = scope.closing(Cluster.of(scope.directory(), 3)).start(Collections.nCopies(3, upgrade.from()));
+        Writers writers = scope.closing(Writers.start(cluster.members(), Pace.LIGHT, 4));
+        VerifyingWatcher verifyingWatcher = scope.closing(VerifyingWatcher.start(cluster.members(), 2));
         awaitClusterVersion(cluster, upgrade.oldClusterVersion());
         long startNanos = System.nanoTime();
 
         Member leader = cluster.leader();
-        List<Member> followers = cluster.others(leader);
+        List<Member> followers = cluster.membersExcept(leader);
         replace(cluster, followers.getFirst(), upgrade, upgrade.to(), writers);
         assertOldLeaderLogsNewerMember(cluster, leader, followers.getFirst(), upgrade);
         replace(cluster, followers.getLast(), upgrade, upgrade.to(), writers);
@@ -108,7 +107,7 @@ class RollingUpgradeInteropTest {
     /// Steps 2 to 4 of the guide.
     private static void replace(Cluster cluster, Member member, Upgrade upgrade, Program nextProgram, Writers writers)
             throws Exception {
-        Member peer = cluster.others(member).getFirst();
+        Member peer = cluster.membersExcept(member).getFirst();
         long id = cluster.idOf(member, peer);
         long peerLogOffset = peer.logLength();
         member.terminate();

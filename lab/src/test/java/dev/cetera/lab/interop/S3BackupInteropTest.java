@@ -27,8 +27,8 @@ import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.lab.interop.CommandLines.Line;
 import dev.cetera.lab.interop.CommandLines.Result;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
 import dev.cetera.testkit.Seeds;
+import dev.cetera.testkit.TestScope;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -62,14 +62,14 @@ class S3BackupInteropTest {
     private static final Duration TAKEOVER_TIMEOUT = Duration.ofMinutes(3);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     /// A member, MinIO and a key, all running.
     private final class Fixture {
-        final Path dir = evidence.directory();
-        final Minio minio = evidence.closing(new Minio(dir)).start();
+        final Path dir = scope.directory();
+        final Minio minio = scope.closing(new Minio(dir)).start();
         final AgeKeyFile key = AgeKeyFile.create(dir.resolve("key.txt"));
-        final Member member = evidence.closing(Member.create(dir, "source"));
+        final Member member = scope.closing(Member.create(dir, "source"));
         final Client client;
 
         Fixture(Program program) throws IOException, InterruptedException {
@@ -80,7 +80,7 @@ class S3BackupInteropTest {
             var command = BackupProcess.command(BACKUP, List.of(member), flags);
             command.command().addAll(List.of("--encrypt-to=" + key.recipient(), "--spool-dir=" + spool));
             var source = "--from=" + BACKUP + " --identity=" + key.file();
-            return evidence.closing(new BackupProcess(dir, command, minio.environment(), source));
+            return scope.closing(new BackupProcess(dir, command, minio.environment(), source));
         }
 
         Result ceteractl(String arguments) {
@@ -88,7 +88,7 @@ class S3BackupInteropTest {
         }
 
         ObjectStore store() throws IOException {
-            return evidence.closing(ObjectStore.forLocation(BACKUP, minio.environment()));
+            return scope.closing(ObjectStore.forLocation(BACKUP, minio.environment()));
         }
 
         long revision() {
@@ -97,7 +97,7 @@ class S3BackupInteropTest {
     }
 
     private Client client(Member member) {
-        return evidence.closing(Client.builder()
+        return scope.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .timeout(Cluster.WAIT_TIMEOUT)
                 .connect());
@@ -156,7 +156,7 @@ class S3BackupInteropTest {
         assertEveryRevisionIsExact(fixture, lastRevision);
         assertAllObjectsEncrypted(fixture.store());
         long targetRevision = 2 + random.nextLong(lastRevision - 1);
-        var restored = evidence.closing(Member.create(fixture.dir, "restored"));
+        var restored = scope.closing(Member.create(fixture.dir, "restored"));
         backup.restore(List.of(restored), "--to-revision=" + targetRevision);
         assertThat(client(restored.start(program(name)))
                         .kv()
@@ -199,8 +199,8 @@ class S3BackupInteropTest {
     private static void assertEveryRevisionIsExact(Fixture fixture, long lastRevision) throws IOException {
         var store = fixture.store();
         var chains = ArchiveCatalog.read(store).restorable();
-        try (var cache =
-                new ObjectCache(Disk.real(), store, Decryption.with(List.of(fixture.key.file())), fixture.dir)) {
+        try (var cache = new ObjectCache(
+                Disk.real(), store, Decryption.ofIdentityFiles(List.of(fixture.key.file())), fixture.dir)) {
             for (long revision = 1; revision <= lastRevision; revision++) {
                 var keys = new ArrayList<KeyValue>();
                 var warnings = new ArrayList<String>();
@@ -323,9 +323,9 @@ class S3BackupInteropTest {
             }
         });
         server.start();
-        evidence.closing(() -> server.stop(0));
+        scope.closing(() -> server.stop(0));
         var url = "http://127.0.0.1:" + server.getAddress().getPort();
-        var dir = evidence.directory();
+        var dir = scope.directory();
         var command = new ProcessBuilder(
                 Program.repository().resolve("bin/ceteractl").toString(),
                 "snapshot",
@@ -346,7 +346,7 @@ class S3BackupInteropTest {
                 "AWS_EC2_METADATA_DISABLED",
                 "true");
 
-        var process = evidence.closing(new BackupProcess(dir, command, environment, ""));
+        var process = scope.closing(new BackupProcess(dir, command, environment, ""));
 
         assertThat(process.awaitExit()).isNotZero();
         assertThat(requests).as(process.log()).hasSizeGreaterThan(1);
@@ -399,7 +399,7 @@ class S3BackupInteropTest {
 
     @Test
     void awsSsoProfileFailsWithAnExplanation() throws Exception {
-        var dir = evidence.directory();
+        var dir = scope.directory();
         var config = Files.writeString(dir.resolve("config"), """
                 [profile dev]
                 sso_session = s
@@ -417,7 +417,7 @@ class S3BackupInteropTest {
                 "AWS_PROFILE", "dev",
                 "AWS_ENDPOINT_URL", "http://127.0.0.1:1",
                 "AWS_EC2_METADATA_DISABLED", "true");
-        var process = evidence.closing(new BackupProcess(dir, command, environment, ""));
+        var process = scope.closing(new BackupProcess(dir, command, environment, ""));
 
         assertThat(process.awaitExit()).isNotZero();
         assertThat(process.log()).contains("single sign-on", "export-credentials");

@@ -16,7 +16,7 @@ import dev.cetera.api.mvccpb.Event;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -48,17 +48,17 @@ class SlowWatcherInteropTest {
     private static final long MAX_RESIDENT_BYTES = 1_600_000_000;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private Member member;
     private RawConnection rawConnection;
 
     @BeforeEach
     void start() throws IOException, InterruptedException {
-        member = evidence.closing(Member.create(evidence.directory(), "solo"));
+        member = scope.closing(Member.create(scope.directory(), "solo"));
         // With a small heap, a server that buffers unread events fails instead of growing.
         member.start(Program.underLoad().withEnvironment(Map.of("CETERA_JAVA_OPTS", "-Xmx512m")));
-        rawConnection = evidence.closing(new RawConnection(member));
+        rawConnection = scope.closing(new RawConnection(member));
     }
 
     @Test

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -12,16 +12,16 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// The only interoperability test that runs without `--interop`: `bin/cetera`, Debian's etcd and etcdctl together.
 class SmokeTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void ceteraLeadsAndFollowsEtcdAndRejoinsAfterKillNine() throws Exception {
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 3));
+        var cluster = scope.closing(Cluster.of(scope.directory(), 3));
         cluster.start(List.of(Program.underTestWithoutTraining(), Program.etcd(), Program.etcd()));
         var cetera = cluster.member(0);
         var etcd = cluster.member(1);
-        var throughCetera = new Etcdctl(cetera, evidence.directory());
-        var throughEtcd = new Etcdctl(etcd, evidence.directory());
+        var throughCetera = new Etcdctl(cetera, scope.directory());
+        var throughEtcd = new Etcdctl(etcd, scope.directory());
 
         cluster.moveLeader(cetera);
         throughEtcd.runOk("put", "a", "1");

@@ -11,7 +11,7 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
 import dev.cetera.lab.cluster.StateDigest;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
@@ -32,7 +32,7 @@ class SnapshotInteropTest {
     private static final String SNAPSHOT_COUNT_FLAG = "--snapshot-count=200";
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void ceteraFollowerInstallsASnapshotFromAGoLeader() throws Exception {
@@ -57,7 +57,7 @@ class SnapshotInteropTest {
     }
 
     private Cluster startCluster(List<Program> programs) throws Exception {
-        return evidence.closing(Cluster.of(evidence.directory(), programs.size(), SNAPSHOT_COUNT_FLAG))
+        return scope.closing(Cluster.of(scope.directory(), programs.size(), SNAPSHOT_COUNT_FLAG))
                 .start(programs);
     }
 

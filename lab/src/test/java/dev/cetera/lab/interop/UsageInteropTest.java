@@ -10,7 +10,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import java.io.IOException;
@@ -27,23 +27,23 @@ class UsageInteropTest {
     private static final String NAMESPACE = "/api/v1/namespaces/default/";
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private final AtomicInteger sequence = new AtomicInteger();
 
     @Test
     void topReportsAKubernetesEventFloodAndALimitRejectsIt() throws Exception {
-        var ca = new TestCa(evidence.directory(), "etcd-ca");
+        var ca = new TestCa(scope.directory(), "etcd-ca");
         var memberCertificate = ca.sign("member", CertificateSpec.of("kube-apiserver-etcd-client", "IP:127.0.0.1"));
         var tls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
-        var limits = Files.writeString(evidence.directory().resolve("limits.yml"), "limits: []");
-        var cluster = evidence.closing(Cluster.withTls(tls, evidence.directory(), 1))
+        var limits = Files.writeString(scope.directory().resolve("limits.yml"), "limits: []");
+        var cluster = scope.closing(Cluster.withTls(tls, scope.directory(), 1))
                 .start(List.of(
                         Program.underTest().withFlags("--initial-cluster-release=latest", "--limits-file=" + limits)));
         var ctl = Ceteractl.forMember(cluster.member(0))
                 .withFlags("--cacert=" + tls.caFile(), "--cert=" + tls.certificate(), "--key=" + tls.key());
-        var api = evidence.closing(
-                new ApiServer(evidence.directory(), tls, cluster.member(0).endpoint()));
+        var api = scope.closing(
+                new ApiServer(scope.directory(), tls, cluster.member(0).endpoint()));
         api.awaitReady();
         cluster.eventually("the default namespace exists", () -> createConfigMap(api) == 201);
 
@@ -77,11 +77,10 @@ class UsageInteropTest {
 
     @Test
     void topAndLimitsWorkWithAGoLeaderAuthAndAMemberDown() throws Exception {
-        var limits =
-                Files.writeString(evidence.directory().resolve("limits.yml"), "limits: [{prefix: /q/, max-keys: 1}]");
+        var limits = Files.writeString(scope.directory().resolve("limits.yml"), "limits: [{prefix: /q/, max-keys: 1}]");
         var cetera = Program.underTest().withFlags("--initial-cluster-release=3.7", "--limits-file=" + limits);
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 3))
-                .start(List.of(Program.etcd("3.7"), cetera, cetera));
+        var cluster =
+                scope.closing(Cluster.of(scope.directory(), 3)).start(List.of(Program.etcd("3.7"), cetera, cetera));
         var etcd = cluster.member(0);
         cluster.moveLeader(etcd);
         for (var command :

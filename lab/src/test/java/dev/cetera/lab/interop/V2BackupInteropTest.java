@@ -8,7 +8,7 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.lab.interop.CommandLines.Line;
 import dev.cetera.lab.interop.CommandLines.Result;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -25,14 +25,14 @@ class V2BackupInteropTest {
     private static final String LIST_ALL = "-o json ls -r --sort /";
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private static Program program(String name) {
         return name.equals("cetera") ? Program.underTest() : Program.etcd("3.3");
     }
 
     private String ctl(Member member, String arguments) {
-        var result = new CommandLines(member.endpoint(), evidence.directory())
+        var result = new CommandLines(member.endpoint(), scope.directory())
                 .ceteractl(V2_ENVIRONMENT, Line.of("--timeout=1m --total-timeout=1m " + arguments));
         assertThat(result.code()).as("%s: %s", arguments, result).isZero();
         return result.out();
@@ -51,8 +51,8 @@ class V2BackupInteropTest {
     })
     void v2BackupPreservesKeysAndIndexes(String sourceProgram, String targetProgram, int snapshotCount, boolean withV3)
             throws Exception {
-        try (var source = Member.create(evidence.directory(), "source");
-                var restored = Member.create(evidence.directory(), "restored")) {
+        try (var source = Member.create(scope.directory(), "source");
+                var restored = Member.create(scope.directory(), "restored")) {
             source.start(program(sourceProgram), "--snapshot-count=" + snapshotCount);
             ctl(source, "mkdir /empty");
             ctl(
@@ -86,11 +86,11 @@ class V2BackupInteropTest {
 
     @Test
     void ceteraRestoresABackupOfEtcdctl() throws Exception {
-        try (var source = Member.create(evidence.directory(), "source").start(program("etcd"));
-                var restored = Member.create(evidence.directory(), "restored")) {
+        try (var source = Member.create(scope.directory(), "source").start(program("etcd"));
+                var restored = Member.create(scope.directory(), "restored")) {
             ctl(source, "set /key value");
             var etcdctl = List.of(ReferencePrograms.path("etcd-3.3", "etcdctl").toString());
-            assertThat(new CommandLines(source.endpoint(), evidence.directory())
+            assertThat(new CommandLines(source.endpoint(), scope.directory())
                             .runProcess(etcdctl, V2_ENVIRONMENT, Line.of(backupCommand(source, restored))))
                     .extracting(Result::code)
                     .isEqualTo(0);
@@ -105,10 +105,10 @@ class V2BackupInteropTest {
     @ParameterizedTest(name = "killed first: {0}")
     @CsvSource({"false", "true"})
     void etcdctlBackupOfACeteraDirHasTheLastAcknowledgedWrite(boolean killFirst) throws Exception {
-        try (var source = Member.create(evidence.directory(), "source").start(program("cetera"));
-                var restored = Member.create(evidence.directory(), "restored")) {
+        try (var source = Member.create(scope.directory(), "source").start(program("cetera"));
+                var restored = Member.create(scope.directory(), "restored")) {
             var etcdctl = List.of(ReferencePrograms.path("etcd-3.3", "etcdctl").toString());
-            var cli = new CommandLines(source.endpoint(), evidence.directory());
+            var cli = new CommandLines(source.endpoint(), scope.directory());
             assertThat(cli.runProcess(
                                     etcdctl,
                                     V2_ENVIRONMENT,

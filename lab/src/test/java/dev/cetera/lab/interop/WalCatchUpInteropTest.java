@@ -10,7 +10,7 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +30,7 @@ class WalCatchUpInteropTest {
     private static final String INSTALLS_SNAPSHOT = "applying snapshot";
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private static void write(Cluster cluster, Member member, int megabytes) {
         for (int i = 0; i < megabytes; i++) {
@@ -41,7 +41,7 @@ class WalCatchUpInteropTest {
 
     @Test
     void etcdCatchesUpFromTheWalOfARestartedLeader() throws Exception {
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(CETERA, CETERA, ETCD));
+        var cluster = scope.closing(Cluster.of(scope.directory(), 3)).start(List.of(CETERA, CETERA, ETCD));
         var first = cluster.member(0);
         var second = cluster.member(1);
         var etcd = cluster.member(2);
@@ -65,7 +65,7 @@ class WalCatchUpInteropTest {
 
     @Test
     void memberAcceptsAppendsFromGoLeaderDuringSnapshotInstall() throws Exception {
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 1));
+        var cluster = scope.closing(Cluster.of(scope.directory(), 1));
         cluster.start(List.of(ETCD.withFlags("--snapshot-count=100", "--snapshot-catchup-entries=10")));
         var leader = cluster.member(0);
         for (int i = 0; i < 800; i++) {
@@ -97,7 +97,7 @@ class WalCatchUpInteropTest {
 
     @Test
     void aMemberStartsOnAWalOfEtcdThatExceedsItsHeap() throws Exception {
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 1)).start(List.of(ETCD));
+        var cluster = scope.closing(Cluster.of(scope.directory(), 1)).start(List.of(ETCD));
         var member = cluster.member(0);
         write(cluster, member, 150);
         long revision = cluster.status(member).getHeader().getRevision();

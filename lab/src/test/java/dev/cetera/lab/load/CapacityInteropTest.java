@@ -29,7 +29,7 @@ class CapacityInteropTest {
     }
 
     @Test
-    void aServerThatExceedsTheBoundFailsTheCommand() {
+    void serverOverTheMemoryLimitFailsTheCommand() {
         var result = run("--server=etcd-3.7 --rows=watchers --size=1000000 --memory=48");
         assertThat(result.code()).isOne();
         assertThat(result.out()).contains("NOT SERVED: out of memory");

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.lab.proxy.Conditions.LinkState;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -25,9 +25,9 @@ class NetworkTest {
     private static final int SILENCE_MILLIS = 60;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
-    private final Network network = evidence.closing(new Network());
+    private final Network network = scope.closing(new Network());
 
     /// A server called "b", behind a proxy.
     private final class ProxiedServer {
@@ -45,14 +45,14 @@ class NetworkTest {
         }
 
         Socket connect() throws IOException {
-            var socket = evidence.closing(new Socket(InetAddress.getLoopbackAddress(), proxy.listenPort()));
+            var socket = scope.closing(new Socket(InetAddress.getLoopbackAddress(), proxy.listenPort()));
             socket.setSoTimeout((int) TIMEOUT.toMillis());
             return socket;
         }
 
         Socket accept() throws IOException {
             server.setSoTimeout((int) TIMEOUT.toMillis());
-            var socket = evidence.closing(server.accept());
+            var socket = scope.closing(server.accept());
             socket.setSoTimeout((int) TIMEOUT.toMillis());
             return socket;
         }
@@ -147,7 +147,7 @@ class NetworkTest {
     }
 
     @Test
-    void aServerThatWasDownIsReachedAgain() throws Exception {
+    void proxyReconnectsToARestartedServer() throws Exception {
         var proxied = new ProxiedServer("a");
         int port = proxied.server.getLocalPort();
         send(proxied.connect(), "before");
@@ -160,7 +160,7 @@ class NetworkTest {
         }
         try (var restarted = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
             send(proxied.connect(), "after");
-            assertThat(receive(evidence.closing(restarted.accept()), 5)).isEqualTo("after");
+            assertThat(receive(scope.closing(restarted.accept()), 5)).isEqualTo("after");
         }
     }
 

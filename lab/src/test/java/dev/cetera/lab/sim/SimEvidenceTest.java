@@ -2,7 +2,7 @@ package dev.cetera.lab.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Objects;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 class SimEvidenceTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @BeforeAll
     static void disableLogging() {
@@ -28,7 +28,7 @@ class SimEvidenceTest {
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElseThrow();
-        var directory = SimEvidence.write(failure, evidence.directory());
+        var directory = SimEvidence.write(failure, scope.directory());
         SimEvidence.replay(failure, directory);
         var failureReport = Files.readString(directory.resolve(SimEvidence.FAILURE_FILE));
         assertThat(failureReport)
@@ -56,10 +56,10 @@ class SimEvidenceTest {
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElseThrow();
-        var directory = SimEvidence.write(failure, evidence.directory());
+        var directory = SimEvidence.write(failure, scope.directory());
         var staleFile =
                 Files.createFile(directory.resolve(SimEvidence.DISKS_DIR).resolve("old"));
-        assertThat(SimEvidence.write(failure, evidence.directory())).isEqualTo(directory);
+        assertThat(SimEvidence.write(failure, scope.directory())).isEqualTo(directory);
         assertThat(staleFile).doesNotExist();
         assertThat(directory.resolve(SimEvidence.DISKS_DIR).resolve("alone")).isNotEmptyDirectory();
         var failureReport = directory.resolve(SimEvidence.FAILURE_FILE);

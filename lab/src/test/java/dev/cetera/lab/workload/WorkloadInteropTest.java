@@ -12,7 +12,7 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.history.History;
 import dev.cetera.lab.history.Outcome;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.net.URI;
@@ -35,7 +35,7 @@ class WorkloadInteropTest {
     private static final Duration OVERDUE = Duration.ofSeconds(30);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void workloadAgainstCeteraIsWellFormedAndLinearizable() throws Exception {
@@ -50,7 +50,7 @@ class WorkloadInteropTest {
     }
 
     private History run(Program program, long seed, Profile profile) throws Exception {
-        Member member = evidence.closing(Member.create(evidence.directory(), "solo"));
+        Member member = scope.closing(Member.create(scope.directory(), "solo"));
         member.start(program);
         try (var scheduler = new LiveScheduler()) {
             URI endpoint = URI.create(member.endpoint());

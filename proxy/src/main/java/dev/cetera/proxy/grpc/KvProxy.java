@@ -84,14 +84,14 @@ final class KvProxy {
         }
         long minRevision = highestRevision.get();
         var cached = cache.get(caller, request);
-        if (cached != null && isAtLeast(cached, minRevision)) {
+        if (cached != null && hasMinRevision(cached, minRevision)) {
             metrics.cacheHits.increment();
             return CompletableFuture.completedFuture(cached);
         }
         metrics.cacheMisses.increment();
         var entry = cache.reserve(caller, request);
         var firstAttempt = send(ranges, caller, request);
-        var result = firstAttempt.thenCompose(response -> isAtLeast(response, minRevision)
+        var result = firstAttempt.thenCompose(response -> hasMinRevision(response, minRevision)
                 ? CompletableFuture.completedFuture(response)
                 : send(
                         ranges,
@@ -160,7 +160,7 @@ final class KvProxy {
         }));
     }
 
-    private static boolean isAtLeast(Payload response, long revision) {
+    private static boolean hasMinRevision(Payload response, long revision) {
         return revision == 0 || revision(response) >= revision;
     }
 

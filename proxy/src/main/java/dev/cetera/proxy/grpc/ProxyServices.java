@@ -182,7 +182,7 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
         methods.put(
                 method.getFullMethodName(),
                 ServerMethodDefinition.create(
-                        method.toBuilder(RequestParser.BYTES, Encoded.MARSHALLER)
+                        method.toBuilder(RequestParser.MARSHALLER, Encoded.MARSHALLER)
                                 .setType(type)
                                 .build(),
                         new CallObserver<>(handler, metrics.grpc.of(method), isLoggingEnabled)));

@@ -93,7 +93,7 @@ final class Registration implements AutoCloseable {
                     }
                 } catch (ExecutionException e) {
                     LOG.warning("failed to register " + GoJson.quote(self.getClientURLs(0)) + ": " + e.getCause()
-                            + login.hint(e));
+                            + login.loginHint(e));
                     delay = RETRY_DELAY;
                 }
                 Thread.sleep(delay);

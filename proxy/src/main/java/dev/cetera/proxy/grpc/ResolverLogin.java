@@ -59,7 +59,7 @@ final class ResolverLogin {
     }
 
     /// Returns what to add to the log line of a failure.
-    String hint(Throwable failure) {
+    String loginHint(Throwable failure) {
         return user.isEmpty() && needsLogin(failure)
                 ? "; authentication is on, so set --resolver-user and --resolver-password-file"
                 : "";

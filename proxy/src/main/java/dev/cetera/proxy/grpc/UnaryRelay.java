@@ -107,7 +107,7 @@ final class UnaryRelay<Q extends Message> extends SingleRequestListener<Q, ByteS
         }
 
         @Override
-        public void dependent(int bytes, ChunkedResponseSink.ChunkConsumer chunkConsumer) {
+        public void nextChunk(int bytes, ChunkedResponseSink.ChunkConsumer chunkConsumer) {
             var chunk = remaining.slice(0, Math.min(bytes, remaining.size())).toByteArray();
             remaining = remaining.slice(chunk.length);
             chunkConsumer.onChunk(chunk, chunk.length, remaining.isEmpty());

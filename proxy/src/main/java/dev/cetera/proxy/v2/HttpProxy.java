@@ -60,20 +60,21 @@ public final class HttpProxy implements AutoCloseable {
             throws IOException {
         var file = new ClusterFile(Path.of(config.dataDir()));
         var fetcher = new HttpPeerClient(eventLoops, tls.peers(), config.raft().electionMillis(), () -> 0);
-        var refreshInterval = millis(config, MemberSetting.PROXY_REFRESH_INTERVAL);
+        var refreshInterval = durationFlag(config, MemberSetting.PROXY_REFRESH_INTERVAL);
         var director = new Director(
                 url -> fetcher.members(url).thenApply(cluster -> cluster.members()),
                 peerUrls,
                 file,
-                millis(config, MemberSetting.PROXY_FAILURE_WAIT),
+                durationFlag(config, MemberSetting.PROXY_FAILURE_WAIT),
                 refreshInterval.compareTo(MIN_REFRESH_INTERVAL) < 0 ? MIN_REFRESH_INTERVAL : refreshInterval);
         var context = new ProxyContext(
                 director,
-                Dialer.withSystemResolver(eventLoops, tls.clients(), millis(config, MemberSetting.PROXY_DIAL_TIMEOUT)),
+                Dialer.withSystemResolver(
+                        eventLoops, tls.clients(), durationFlag(config, MemberSetting.PROXY_DIAL_TIMEOUT)),
                 config.settings().get(MemberSetting.PROXY).equals("readonly"),
                 "1.1 cetera-" + UUID.randomUUID(),
-                millis(config, MemberSetting.PROXY_READ_TIMEOUT),
-                millis(config, MemberSetting.PROXY_WRITE_TIMEOUT),
+                durationFlag(config, MemberSetting.PROXY_READ_TIMEOUT),
+                durationFlag(config, MemberSetting.PROXY_WRITE_TIMEOUT),
                 eventLoops.clientMemory().requests(),
                 new HttpProxyMetrics());
         var routes = routes(context);
@@ -101,7 +102,7 @@ public final class HttpProxy implements AutoCloseable {
         refresher = Thread.ofPlatform().name("proxy-refresh").daemon().start(director);
     }
 
-    private static Duration millis(Config config, Setting<Long> flag) {
+    private static Duration durationFlag(Config config, Setting<Long> flag) {
         long millis = config.settings().get(flag);
         return Duration.ofMillis(millis < 0 ? MAX_MILLIS : Math.min(millis, MAX_MILLIS));
     }

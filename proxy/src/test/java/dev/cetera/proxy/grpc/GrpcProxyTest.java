@@ -75,10 +75,10 @@ class GrpcProxyTest {
 
     /// Returns `key=value` for each result.
     static List<String> get(Channel channel, RangeRequest.Builder request) {
-        return pairs(KVGrpc.newBlockingStub(channel).range(request.build()));
+        return keyValues(KVGrpc.newBlockingStub(channel).range(request.build()));
     }
 
-    private static List<String> pairs(RangeResponse response) {
+    private static List<String> keyValues(RangeResponse response) {
         return response.getKvsList().stream()
                 .map(kv -> kv.getKey().toStringUtf8() + "=" + kv.getValue().toStringUtf8())
                 .toList();
@@ -198,7 +198,7 @@ class GrpcProxyTest {
                     .containsOnly(bytes("a"));
             assertThat(get(member.channel(), range("ns/a"))).containsExactly("ns/a=2");
             assertThat(get(namespacedProxy.channel(), allKeys)).containsExactly("a=2");
-            assertThat(pairs(kv.rangeStream(allKeys.build()).next().getRangeResponse()))
+            assertThat(keyValues(kv.rangeStream(allKeys.build()).next().getRangeResponse()))
                     .containsExactly("a=2");
 
             var nestedTxn =
@@ -210,7 +210,7 @@ class GrpcProxyTest {
                             .setValue(bytes("2")))
                     .addSuccess(RequestOp.newBuilder().setRequestTxn(nestedTxn))
                     .build());
-            assertThat(pairs(
+            assertThat(keyValues(
                             txn.getResponses(0).getResponseTxn().getResponses(0).getResponseRange()))
                     .containsExactly("a=2");
 

@@ -152,7 +152,7 @@ class ProxyAuthTest {
     }
 
     @Test
-    void aProxyWithoutAnIdentityIsHealthy() {
+    void proxyWithoutCredentialsIsHealthyUnderAuth() {
         await("health", Duration.ofSeconds(60), () -> GrpcProxyTest.healthStatusCode(proxy) == 200);
     }
 

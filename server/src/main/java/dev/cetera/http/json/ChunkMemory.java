@@ -45,7 +45,7 @@ final class ChunkMemory {
             return;
         }
         admitted = true;
-        long bytes = budget.capped(Math.min(HeapSize.ofArray(remainingBytes), 2 * EXPECTED_CHUNK_BYTES));
+        long bytes = budget.capToLimit(Math.min(HeapSize.ofArray(remainingBytes), 2 * EXPECTED_CHUNK_BYTES));
         if (reservation.admit(bytes)) {
             produce.run();
         } else {

@@ -21,7 +21,7 @@ record Route<Q extends Message>(
     ///
     /// @param generated the method's descriptor from the generated stubs
     static <Q extends Message, A extends Message> Route<Q> of(MethodDescriptor<Q, A> generated, Dialect dialect) {
-        var method = generated.toBuilder(generated.getRequestMarshaller(), InProcessChannel.BYTES)
+        var method = generated.toBuilder(generated.getRequestMarshaller(), InProcessChannel.MARSHALLER)
                 .build();
         var request = Objects.requireNonNull(
                 generated.getRequestMarshaller() instanceof PrototypeMarshaller<Q> marshaller

@@ -56,11 +56,11 @@ final class Routes {
         private final Map<String, Route<?>> routes = new HashMap<>();
 
         Map<String, Route<?>> all() {
-            kv();
-            leases();
-            cluster();
-            auth();
-            concurrency();
+            addKvRoutes();
+            addLeaseRoutes();
+            addClusterRoutes();
+            addAuthRoutes();
+            addConcurrencyRoutes();
             return Map.copyOf(routes);
         }
 
@@ -73,7 +73,7 @@ final class Routes {
             routes.put(V3 + path, Route.of(method, Dialect.V3_4));
         }
 
-        private void kv() {
+        private void addKvRoutes() {
             addToBetaAndV3("kv/range", KVGrpc.getRangeMethod());
             addToBetaAndV3("kv/put", KVGrpc.getPutMethod());
             addToBetaAndV3("kv/deleterange", KVGrpc.getDeleteRangeMethod());
@@ -82,7 +82,7 @@ final class Routes {
             addToBetaAndV3("watch", WatchGrpc.getWatchMethod());
         }
 
-        private void leases() {
+        private void addLeaseRoutes() {
             addToBetaAndV3("lease/grant", LeaseGrpc.getLeaseGrantMethod());
             addToBetaAndV3("lease/keepalive", LeaseGrpc.getLeaseKeepAliveMethod());
             addToBetaAndV3("kv/lease/revoke", LeaseGrpc.getLeaseRevokeMethod());
@@ -93,7 +93,7 @@ final class Routes {
             addToV3("lease/leases", LeaseGrpc.getLeaseLeasesMethod());
         }
 
-        private void cluster() {
+        private void addClusterRoutes() {
             addToBetaAndV3("cluster/member/add", ClusterGrpc.getMemberAddMethod());
             addToBetaAndV3("cluster/member/remove", ClusterGrpc.getMemberRemoveMethod());
             addToBetaAndV3("cluster/member/update", ClusterGrpc.getMemberUpdateMethod());
@@ -109,7 +109,7 @@ final class Routes {
             addToBetaAndV3("maintenance/transfer-leadership", MaintenanceGrpc.getMoveLeaderMethod());
         }
 
-        private void auth() {
+        private void addAuthRoutes() {
             addToBetaAndV3("auth/enable", AuthGrpc.getAuthEnableMethod());
             addToBetaAndV3("auth/disable", AuthGrpc.getAuthDisableMethod());
             addToV3("auth/status", AuthGrpc.getAuthStatusMethod());
@@ -129,7 +129,7 @@ final class Routes {
             addToBetaAndV3("auth/role/revoke", AuthGrpc.getRoleRevokePermissionMethod());
         }
 
-        private void concurrency() {
+        private void addConcurrencyRoutes() {
             addToBetaAndV3("lock/lock", LockGrpc.getLockMethod());
             addToBetaAndV3("lock/unlock", LockGrpc.getUnlockMethod());
             addToBetaAndV3("election/campaign", ElectionGrpc.getCampaignMethod());

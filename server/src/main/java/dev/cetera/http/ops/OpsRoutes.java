@@ -17,7 +17,7 @@ public final class OpsRoutes {
     /// Returns the routes of `--listen-metrics-urls`.
     ///
     /// @param warmingUp whether a warm-up keeps the member from serving clients
-    public static HttpRouter metrics(Node node, Metrics metrics, BooleanSupplier warmingUp) {
+    public static HttpRouter forMetricsPort(Node node, Metrics metrics, BooleanSupplier warmingUp) {
         return new HttpRouter(node::release, ProbeEndpoint.routes(node, metrics, warmingUp))
                 .with(Map.of(
                         "/health",
@@ -26,9 +26,9 @@ public final class OpsRoutes {
                         prometheus(metrics.registry())));
     }
 
-    /// Returns the routes of the client port, which include those of [#metrics].
-    public static HttpRouter client(Node node, Metrics metrics, Consumer<LogLevel> onLogLevelChange) {
-        return metrics(node, metrics, () -> false)
+    /// Returns the routes of the client port, which include those of [#forMetricsPort].
+    public static HttpRouter forClientPort(Node node, Metrics metrics, Consumer<LogLevel> onLogLevelChange) {
+        return forMetricsPort(node, metrics, () -> false)
                 .with(Map.of(
                         "/version",
                         VersionEndpoint.forClients(node),

@@ -23,7 +23,8 @@ import java.util.function.Predicate;
 final class AccessControl {
     private static final Log LOG = Log.of("etcdserver/api/v2http");
     private static final String DENIED = "Insufficient credentials";
-    private static final String CLOSED = "v3 auth is enabled and v2 auth is not; use --enable-v2 to serve the v2 store";
+    private static final String CLOSED_BY_V3_AUTH =
+            "v3 auth is enabled and v2 auth is not; use --enable-v2 to serve the v2 store";
     private static final String BASIC = "Basic ";
 
     private final Node node;
@@ -44,7 +45,7 @@ final class AccessControl {
     /// @param key the path after `/v2/keys`, as it was sent
     CompletableFuture<Void> requireKey(V2Call call, String key, boolean recursive) {
         if (!keys.isEnabled()) {
-            return isClosed() ? rejectAsClosed(keyError(CLOSED)) : CompletableFuture.completedFuture(null);
+            return isClosed() ? rejectAsClosed(keyError(CLOSED_BY_V3_AUTH)) : CompletableFuture.completedFuture(null);
         }
         Predicate<Role> allows =
                 role -> role.equals(Role.ROOT) || role.permissions().allows(key, call.isRead(), recursive);
@@ -56,7 +57,7 @@ final class AccessControl {
     }
 
     /// Returns the client of a call that [#requireKey] has accepted, and whose user it has therefore verified.
-    Client client(V2Call call) {
+    Client verifiedClient(V2Call call) {
         return new Client(keys.isEnabled() ? claimedUser(call) : "", call.connection());
     }
 
@@ -67,7 +68,9 @@ final class AccessControl {
     /// Requires permission to manage users and roles, or to enable and disable auth. A closed store rejects these
     /// requests too, or any client could open it by enabling v2 auth.
     CompletableFuture<Void> requireAdministrator(V2Call call) {
-        return isClosed() && !keys.isEnabled() ? rejectAsClosed(Reply.message(401, CLOSED)) : requireRoot(call);
+        return isClosed() && !keys.isEnabled()
+                ? rejectAsClosed(Reply.message(401, CLOSED_BY_V3_AUTH))
+                : requireRoot(call);
     }
 
     CompletableFuture<Void> requireRoot(V2Call call) {
@@ -89,7 +92,7 @@ final class AccessControl {
     /// a 5xx, and an etcd member of the cluster would serve them.
     private CompletableFuture<Void> rejectAsClosed(Reply reply) {
         if (warned.compareAndSet(false, true)) {
-            LOG.warning("refused a v2 request: " + CLOSED);
+            LOG.warning("refused a v2 request: " + CLOSED_BY_V3_AUTH);
         }
         return CompletableFuture.failedFuture(
                 new V2Exception(node.members().size() > 1 ? reply.withStatus(503) : reply));

@@ -46,7 +46,7 @@ final class KeysEndpoint {
         var request = parsed.request();
         boolean quorum = request.getQuorum() && call.method().equals("GET");
         boolean isWatch = request.getWait() && !quorum;
-        var v3Request = V3Equivalent.of(access.client(call), request, isWatch);
+        var v3Request = V3Equivalent.of(access.verifiedClient(call), request, isWatch);
         var refusal = interceptor.admitV2(v3Request);
         if (refusal != null || isWatch) {
             interceptor.v2KeyCompleted(v3Request, time.nanos() - startNanos, null);

@@ -32,12 +32,13 @@ record Permissions(@Nullable List<String> read, @Nullable List<String> write) {
     /// that is not held is not an error.
     ///
     /// @throws V2Exception if a granted pattern is already held
-    Permissions change(Permissions grant, Permissions revoke) {
+    Permissions grantAndRevoke(Permissions grant, Permissions revoke) {
         return new Permissions(
-                change(read, grant.read, revoke.read, "read"), change(write, grant.write, revoke.write, "write"));
+                grantAndRevoke(read, grant.read, revoke.read, "read"),
+                grantAndRevoke(write, grant.write, revoke.write, "write"));
     }
 
-    private static List<String> change(
+    private static List<String> grantAndRevoke(
             @Nullable List<String> current, @Nullable List<String> grant, @Nullable List<String> revoke, String kind) {
         var patterns = new TreeSet<>(RawText::compare);
         patterns.addAll(orEmpty(current));

@@ -63,7 +63,7 @@ final class RolesEndpoint implements AuthEndpoint.Collection {
     }
 
     private static Role applyChange(Role oldRole, Permissions grant, Permissions revoke) {
-        var newRole = new Role(oldRole.name(), oldRole.permissions().change(grant, revoke));
+        var newRole = new Role(oldRole.name(), oldRole.permissions().grantAndRevoke(grant, revoke));
         if (newRole.equals(oldRole)) {
             throw new V2Exception(400, "auth: Role not updated. Use grant/revoke to update the role.");
         }

@@ -22,7 +22,7 @@ final class StatsEndpoint {
         this.appends = appends;
     }
 
-    Reply store() {
+    Reply storeStats() {
         return Reply.json(
                 200,
                 node.v2().store().stats().entrySet().stream()
@@ -30,7 +30,7 @@ final class StatsEndpoint {
                         .collect(Collectors.joining(",", "{", "}")));
     }
 
-    Reply self() {
+    Reply selfStats() {
         var self = node.v2().membership().member(node.memberId());
         long leader = node.v2().leaderId();
         var leaderSince = appends.leaderSince();
@@ -55,7 +55,7 @@ final class StatsEndpoint {
                         + formatNumber(traffic.bytesPerSecond());
     }
 
-    Reply leader() {
+    Reply leaderStats() {
         if (!node.isLeader()) {
             return Reply.message(403, "not current leader");
         }

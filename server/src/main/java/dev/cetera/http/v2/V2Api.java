@@ -77,9 +77,9 @@ public final class V2Api {
         var auth = new AuthEndpoint(authKeys, roles);
         this.exactRoutes = Map.of(
                 "/v2/machines", readRoute(members::machines, "GET", "HEAD"),
-                "/v2/stats/self", readRoute(stats::self, "GET"),
-                "/v2/stats/leader", readRoute(stats::leader, "GET"),
-                "/v2/stats/store", readRoute(stats::store, "GET"),
+                "/v2/stats/self", readRoute(stats::selfStats, "GET"),
+                "/v2/stats/leader", readRoute(stats::leaderStats, "GET"),
+                "/v2/stats/store", readRoute(stats::storeStats, "GET"),
                 "/v2/auth/enable", new Route(false, call -> serveAuthEnable(call, auth)));
         this.prefixRoutes = Map.of(
                 KeysRequest.PREFIX,

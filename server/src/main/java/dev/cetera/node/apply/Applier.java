@@ -332,7 +332,7 @@ public final class Applier implements Loop.BatchHandler<Applier.Task> {
             long elapsedNanos = time.nanos() - startNanos;
             var operation = machine.lastOperation();
             if (operation != null) {
-                count(operation, SlowRequestLogger.outcome(result), elapsedNanos);
+                recordMetrics(operation, SlowRequestLogger.outcome(result), elapsedNanos);
             }
             if (result instanceof ApplyResult.Request request) {
                 proposals.onApplied(request.id(), entry.index(), startNanos, startNanos + elapsedNanos);
@@ -367,7 +367,7 @@ public final class Applier implements Loop.BatchHandler<Applier.Task> {
         return count;
     }
 
-    private void count(String operation, @Nullable Outcome<?> outcome, long nanos) {
+    private void recordMetrics(String operation, @Nullable Outcome<?> outcome, long nanos) {
         metrics.requests.recordApply(operation, !(outcome instanceof Outcome.Refused), nanos);
         if (outcome instanceof Outcome.Success<?>(LeaseGrantResponse granted)) {
             metrics.requests.leasesGranted.increment();

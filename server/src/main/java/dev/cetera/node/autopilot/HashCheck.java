@@ -97,7 +97,7 @@ final class HashCheck {
         if (peers.size() < Observation.quorum(voters.size())) {
             return CompletableFuture.completedFuture(Verdict.INCONCLUSIVE);
         }
-        return CompletableFutures.on(hashExecutor, () -> state.machine().hashKv(hashRevision, state.usableVersion()))
+        return CompletableFutures.runOn(hashExecutor, () -> state.machine().hashKv(hashRevision, state.usableVersion()))
                 .thenCompose(localHash -> PeerHashes.fetch(peerClient, peers, hashRevision)
                         .thenApply(hashes -> verdict(state.memberId(), localHash, hashes, voters.size())));
     }

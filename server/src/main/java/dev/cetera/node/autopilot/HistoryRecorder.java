@@ -52,14 +52,14 @@ final class HistoryRecorder {
         try {
             storedHistory = ClusterHistory.read(disk, dir);
             initialHistory = storedHistory.clusterId() != state.clusterId()
-                    ? initialHistory.with(AutopilotFile.read(disk, dir).members().stream()
+                    ? initialHistory.withMembers(AutopilotFile.read(disk, dir).members().stream()
                             .filter(Member::isStarted)
                             .toList())
                     : storedHistory;
         } catch (IOException e) {
             LOG.warning("cannot read the former members (" + IoErrors.describe(e) + ")");
         }
-        this.history = initialHistory.with(ClusterHistory.ofFlags(state.config()));
+        this.history = initialHistory.withMembers(ClusterHistory.ofFlags(state.config()));
     }
 
     ClusterHistory history() {
@@ -85,14 +85,14 @@ final class HistoryRecorder {
                 .toList();
         if (!members.equals(recordedMembers)) {
             recordedMembers = members;
-            var merged = history.with(members);
-            history = merged.without(knownMember -> knownMember.getName().isEmpty()
+            var merged = history.withMembers(members);
+            history = merged.withoutMembers(knownMember -> knownMember.getName().isEmpty()
                             && (state.membership().isRemoved(knownMember.getID())
                                     || members.stream()
                                             .anyMatch(member ->
                                                     member.id() == knownMember.getID() && member.isStarted())))
                     // The dropped entries may have replaced those of --join.
-                    .with(ClusterHistory.ofFlags(state.config()));
+                    .withMembers(ClusterHistory.ofFlags(state.config()));
         }
         if (!writing && now - nextWriteNanos >= 0) {
             var next = mergeClaims();

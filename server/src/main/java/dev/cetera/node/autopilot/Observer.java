@@ -103,7 +103,7 @@ public final class Observer {
         var members = membership.members().stream()
                 .map(member -> observe(member, commitIndex))
                 .toList();
-        var confirmations = candidates.stream().map(this::confirm).toList();
+        var confirmations = candidates.stream().map(this::confirmCandidate).toList();
         return CompletableFutures.all(members)
                 .thenCombine(
                         CompletableFutures.all(confirmations),
@@ -159,7 +159,7 @@ public final class Observer {
         return report.getName().isEmpty() ? report.getEtcdWithoutLeader() : report.getLeader() == 0;
     }
 
-    private CompletableFuture<Candidate> confirm(Candidate candidate) {
+    private CompletableFuture<Candidate> confirmCandidate(Candidate candidate) {
         return peerClient
                 .report(candidate.peerUrls().getFirst())
                 .handle((report, error) -> error == null && report.getID() == candidate.id()

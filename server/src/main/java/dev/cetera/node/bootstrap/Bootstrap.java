@@ -528,7 +528,7 @@ public final class Bootstrap {
                         config.indexDir(),
                         MVCC_LOG::info,
                         environment.rebuildThreads(),
-                        environment.catchUp()::indexed),
+                        environment.catchUp()::updateIndexing),
                 watchers);
         openFiles.add(openedMachine.machine().store());
         return openedMachine;

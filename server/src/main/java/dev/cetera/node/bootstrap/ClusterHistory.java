@@ -50,7 +50,7 @@ public record ClusterHistory(long clusterId, List<KnownMember> members, List<Lon
     }
 
     public static ClusterHistory of(MemberReport report) {
-        return NONE.with(
+        return NONE.withMembers(
                 new ClusterHistory(report.getClusterID(), report.getHistoryList(), report.getTokenHashesList()));
     }
 
@@ -58,7 +58,7 @@ public record ClusterHistory(long clusterId, List<KnownMember> members, List<Lon
     public static ClusterHistory ofInitialCluster(String flag) {
         try {
             var initial = InitialCluster.parse(flag);
-            return NONE.with(initial.names().stream()
+            return NONE.withMembers(initial.names().stream()
                     .map(name -> Member.of(0, initial.urls(name), name))
                     .toList());
         } catch (BadClusterException _) {
@@ -72,20 +72,20 @@ public record ClusterHistory(long clusterId, List<KnownMember> members, List<Lon
                 .map(Object::toString)
                 .toList();
         return ofInitialCluster(config.initialCluster())
-                .without(knownMember -> knownMember.getName().equals(config.name()))
-                .with(List.of(Member.of(0, joinUrls, "")))
-                .with(new ClusterHistory(0, List.of(), explicitToken(config)));
+                .withoutMembers(knownMember -> knownMember.getName().equals(config.name()))
+                .withMembers(List.of(Member.of(0, joinUrls, "")))
+                .withMembers(new ClusterHistory(0, List.of(), explicitToken(config)));
     }
 
-    public ClusterHistory with(List<Member> added) {
+    public ClusterHistory withMembers(List<Member> added) {
         var entries = added.stream()
-                .flatMap(member -> member.peerUrls().stream().map(url -> entry(member.id(), member.name(), url)))
+                .flatMap(member -> member.peerUrls().stream().map(url -> knownMember(member.id(), member.name(), url)))
                 .toList();
-        return with(new ClusterHistory(0, entries, List.of()));
+        return withMembers(new ClusterHistory(0, entries, List.of()));
     }
 
     /// Returns the union. Of two IDs for one name and URL, it keeps that of `newer`.
-    public ClusterHistory with(ClusterHistory newer) {
+    public ClusterHistory withMembers(ClusterHistory newer) {
         var merged = new ArrayList<>(members);
         for (var added : newer.members) {
             int index = indexOf(merged, added.getName(), added.getPeerURL());
@@ -111,10 +111,10 @@ public record ClusterHistory(long clusterId, List<KnownMember> members, List<Lon
 
     /// Adds the claim of a process to a member from `member add`, unless the member is already known.
     public ClusterHistory withClaim(KnownMember claim) {
-        return hasId(claim.getID()) ? this : with(new ClusterHistory(0, List.of(claim), List.of()));
+        return hasId(claim.getID()) ? this : withMembers(new ClusterHistory(0, List.of(claim), List.of()));
     }
 
-    public ClusterHistory without(Predicate<KnownMember> condition) {
+    public ClusterHistory withoutMembers(Predicate<KnownMember> condition) {
         return new ClusterHistory(
                 clusterId, members.stream().filter(condition.negate()).toList(), tokenHashes);
     }
@@ -160,7 +160,7 @@ public record ClusterHistory(long clusterId, List<KnownMember> members, List<Lon
         return -1;
     }
 
-    private static KnownMember entry(long id, String name, String url) {
+    private static KnownMember knownMember(long id, String name, String url) {
         return KnownMember.newBuilder().setID(id).setName(name).setPeerURL(url).build();
     }
 

@@ -59,7 +59,7 @@ final class ForceNewCluster {
         var membership = members.copy();
         var conf = recoveredState.snapshot().conf();
         for (var entry : recoveredState.evicted().confChanges()) {
-            conf = entry.index() <= membershipIndex ? conf : confAfter(conf, entry, membership);
+            conf = entry.index() <= membershipIndex ? conf : confStateAfter(conf, entry, membership);
         }
         for (var entry : recoveredState.entries()) {
             // Entries persisted while this member is the only voter are committed, and may have been acknowledged.
@@ -67,7 +67,7 @@ final class ForceNewCluster {
                 break;
             }
             keptEntries.add(entry);
-            conf = entry.index() <= membershipIndex ? conf : confAfter(conf, entry, membership);
+            conf = entry.index() <= membershipIndex ? conf : confStateAfter(conf, entry, membership);
         }
         if (keptEntries.size() < recoveredState.entries().size()) {
             LOG.info("discarding " + (recoveredState.entries().size() - keptEntries.size())
@@ -100,7 +100,7 @@ final class ForceNewCluster {
         var membership = machine.members().copy();
         var conf = recoveredState.snapshot().conf();
         for (var entry : recoveredState.confChanges()) {
-            conf = entry.index() <= machine.membershipIndex() ? conf : confAfter(conf, entry, membership);
+            conf = entry.index() <= machine.membershipIndex() ? conf : confStateAfter(conf, entry, membership);
         }
         var ids = new ArrayList<String>();
         machine.backend().forEach(Bucket.MEMBERS, (id, _) -> ids.add(new String(id, StandardCharsets.UTF_8)));
@@ -113,7 +113,7 @@ final class ForceNewCluster {
         var members = machine.members().copy();
         var conf = recovered.snapshot().conf();
         for (var entry : recovered.confChanges()) {
-            conf = entry.index() <= machine.membershipIndex() ? conf : confAfter(conf, entry, members);
+            conf = entry.index() <= machine.membershipIndex() ? conf : confStateAfter(conf, entry, members);
         }
         return members.current().members();
     }
@@ -133,7 +133,7 @@ final class ForceNewCluster {
     /// Returns raft's configuration after an entry. The log also contains rejected changes, which have no effect.
     ///
     /// @param membership the membership before the entry, which is updated in place
-    private static ConfState confAfter(ConfState conf, Entry entry, Members membership) throws IOException {
+    private static ConfState confStateAfter(ConfState conf, Entry entry, Members membership) throws IOException {
         try {
             return switch (entry.type()) {
                 case NORMAL -> conf;

@@ -50,8 +50,8 @@ record Contact(
         var history = ClusterHistory.NONE;
         for (var contact : contacts) {
             if (contact.report != null && contact.cluster != null) {
-                history = history.with(ClusterHistory.of(contact.report))
-                        .with(contact.members().stream()
+                history = history.withMembers(ClusterHistory.of(contact.report))
+                        .withMembers(contact.members().stream()
                                 .filter(Member::isStarted)
                                 .toList());
             }

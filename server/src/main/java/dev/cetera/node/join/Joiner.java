@@ -344,7 +344,7 @@ public final class Joiner {
                 "bootstrapping cluster " + MemberId.text(cluster.clusterId())
                         + ", because all initial members are empty");
         new ClusterHistory(cluster.clusterId(), List.of(), List.of(ClusterHistory.tokenHash(config.clusterToken())))
-                .with(cluster.members())
+                .withMembers(cluster.members())
                 .write(disk, config.memberDir());
         directory.bootstrap(id, cluster);
         finish(List.of());
@@ -364,7 +364,7 @@ public final class Joiner {
             directory.prepare();
         }
         store(members, false);
-        history.with(new ClusterHistory(plan.cluster().clusterId(), List.of(), List.of()))
+        history.withMembers(new ClusterHistory(plan.cluster().clusterId(), List.of(), List.of()))
                 .write(disk, config.memberDir());
         AutopilotAction.JOIN.record(
                 environment.onAction(),

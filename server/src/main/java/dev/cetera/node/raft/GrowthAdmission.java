@@ -26,7 +26,7 @@ public final class GrowthAdmission {
     }
 
     /// Reserves `bytes` of growth. Returns null on success, and the refusal otherwise.
-    /// After a success, the proposal must use [#releasing].
+    /// After a success, the proposal must use [#releaseOnComplete].
     @Nullable
     Refusal reserve(long bytes) {
         if (bytes == 0) {
@@ -51,8 +51,8 @@ public final class GrowthAdmission {
     }
 
     /// Returns a callback that releases `bytes` and then completes `callback`.
-    <T> Callback<T> releasing(long bytes, Callback<T> callback) {
-        return bytes == 0 ? callback : Callback.after(() -> release(bytes), callback);
+    <T> Callback<T> releaseOnComplete(long bytes, Callback<T> callback) {
+        return bytes == 0 ? callback : Callback.runBefore(() -> release(bytes), callback);
     }
 
     public long refusals() {

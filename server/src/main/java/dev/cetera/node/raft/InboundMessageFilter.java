@@ -81,7 +81,7 @@ public final class InboundMessageFilter {
     public boolean admit(Message message) {
         var rejectionReason = rejectionReason(message);
         if (rejectionReason != null) {
-            rejected(rejectionReason, rejectionReason);
+            recordInvalid(rejectionReason, rejectionReason);
             return false;
         }
         boolean hasEntries =
@@ -174,7 +174,7 @@ public final class InboundMessageFilter {
     /// Counts an invalid message and logs the first of each kind.
     ///
     /// @param kind the deduplication key
-    void rejected(String kind, String rejectionReason) {
+    void recordInvalid(String kind, String rejectionReason) {
         invalidMessages.incrementAndGet();
         if (loggedReasons.isFirstReport(kind)) {
             LOG.warning(rejectionReason);
@@ -182,7 +182,7 @@ public final class InboundMessageFilter {
     }
 
     /// Returns the number of invalid messages since startup.
-    long rejected() {
+    long recordInvalid() {
         return invalidMessages.get();
     }
 

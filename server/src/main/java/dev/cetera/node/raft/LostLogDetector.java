@@ -19,10 +19,10 @@ final class LostLogDetector {
     private static final int CONFIRMATION_TICKS = 3;
 
     /// The first heartbeat beyond the log since the last valid one.
-    private Message.@Nullable Heartbeat firstSuspect;
+    private Message.@Nullable Heartbeat suspectHeartbeat;
 
     private long ticksSinceFirst;
-    private Message.@Nullable Heartbeat confirmation;
+    private Message.@Nullable Heartbeat confirmingHeartbeat;
 
     void tick() {
         ticksSinceFirst++;
@@ -36,15 +36,15 @@ final class LostLogDetector {
             return;
         }
         if (error == null) {
-            firstSuspect = null;
+            suspectHeartbeat = null;
         } else if (error.reason() == StepError.Reason.COMMIT_OUT_OF_RANGE) {
-            if (firstSuspect == null
-                    || firstSuspect.from() != heartbeat.from()
-                    || firstSuspect.term() != heartbeat.term()) {
-                firstSuspect = heartbeat;
+            if (suspectHeartbeat == null
+                    || suspectHeartbeat.from() != heartbeat.from()
+                    || suspectHeartbeat.term() != heartbeat.term()) {
+                suspectHeartbeat = heartbeat;
                 ticksSinceFirst = 0;
             } else if (ticksSinceFirst >= CONFIRMATION_TICKS) {
-                confirmation = heartbeat;
+                confirmingHeartbeat = heartbeat;
             }
         }
     }
@@ -53,12 +53,12 @@ final class LostLogDetector {
     ///
     /// @throws IOException if the raft log was lost
     void check(Raft raft) throws IOException {
-        if (confirmation != null) {
+        if (confirmingHeartbeat != null) {
             throw StartException.damaged("this member's raft log was lost or truncated: it ends at index "
                     + raft.lastIndex()
-                    + ", but leader " + MemberId.text(confirmation.from()) + " has its acknowledgement of index "
-                    + confirmation.commit() + "; remove the member ('member remove "
-                    + MemberId.text(confirmation.to())
+                    + ", but leader " + MemberId.text(confirmingHeartbeat.from()) + " has its acknowledgement of index "
+                    + confirmingHeartbeat.commit() + "; remove the member ('member remove "
+                    + MemberId.text(confirmingHeartbeat.to())
                     + "'), delete its data, and add it again ('member add')");
         }
     }

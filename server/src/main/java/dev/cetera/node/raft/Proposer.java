@@ -40,8 +40,8 @@ public final class Proposer {
     private final RequestIdGenerator requestIds;
     private final StateMachine machine;
     private final Consumer<RaftLoop.Input> raft;
-    private final Consumer<RaftLoop.Input.Propose> direct;
-    private final Consumer<RaftLoop.Input.Propose> throttled;
+    private final Consumer<RaftLoop.Input.Propose> directQueue;
+    private final Consumer<RaftLoop.Input.Propose> throttledQueue;
     private final BooleanSupplier isBehind;
     private final Supplier<Version> usableVersion;
     private final GrowthAdmission growth;
@@ -72,8 +72,8 @@ public final class Proposer {
         this.requestIds = requestIds;
         this.machine = machine;
         this.raft = raft;
-        this.direct = raft::accept;
-        this.throttled = proposal -> raft.accept(new RaftLoop.Input.ThrottledWrite(proposal));
+        this.directQueue = raft::accept;
+        this.throttledQueue = proposal -> raft.accept(new RaftLoop.Input.ThrottledWrite(proposal));
         this.isBehind = isBehind;
         this.growth = new GrowthAdmission(machine, time);
         this.backlogRefusals = new RefusalLog(
@@ -163,8 +163,14 @@ public final class Proposer {
             callback.onError(memoryRefusal);
             return;
         }
-        var route = withId.hasAlarm() ? direct : throttled;
-        submit(route, requests, id, withId.toByteArray(), requiredTerm, growth.releasing(growthBytes, callback));
+        var route = withId.hasAlarm() ? directQueue : throttledQueue;
+        submit(
+                route,
+                requests,
+                id,
+                withId.toByteArray(),
+                requiredTerm,
+                growth.releaseOnComplete(growthBytes, callback));
     }
 
     /// Proposes a small request that the cluster needs in order to work. No limit or permission applies to it.
@@ -179,7 +185,7 @@ public final class Proposer {
         long id = requestIds.next();
         request.setHeader(RequestHeader.newBuilder().setID(id));
         Members.addV2Form(request, machine.members().current().version());
-        submit(direct, requests, id, request.build().toByteArray(), requiredTerm, callback);
+        submit(directQueue, requests, id, request.build().toByteArray(), requiredTerm, callback);
     }
 
     private <T> void submit(
@@ -222,7 +228,13 @@ public final class Proposer {
             if (memoryRefusal != null) {
                 callback.onError(memoryRefusal);
             } else {
-                submit(throttled, v2Requests, id, withId.toByteArray(), 0, growth.releasing(growthBytes, callback));
+                submit(
+                        throttledQueue,
+                        v2Requests,
+                        id,
+                        withId.toByteArray(),
+                        0,
+                        growth.releaseOnComplete(growthBytes, callback));
             }
         }
     }

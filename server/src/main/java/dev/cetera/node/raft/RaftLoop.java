@@ -347,7 +347,7 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
         var stepError = raft.step(message);
         lostLogDetector.onStepped(message, stepError);
         if (stepError != null) {
-            inboundFilter.rejected(stepError.reason() + MemberId.text(stepError.from()), stepError.text());
+            inboundFilter.recordInvalid(stepError.reason() + MemberId.text(stepError.from()), stepError.text());
         }
     }
 

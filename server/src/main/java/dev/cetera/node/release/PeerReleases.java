@@ -31,7 +31,7 @@ public final class PeerReleases implements ReleaseSource {
     private static final long RETRY_NANOS = 1_000_000_000L;
 
     /// The placeholder connection time of a member that is not in this member's log yet.
-    private static final long REMOTE = 0;
+    private static final long REMOTE_SINCE_NANOS = 0;
 
     /// A request to one member.
     ///
@@ -109,7 +109,7 @@ public final class PeerReleases implements ReleaseSource {
                 responses.put(member.id(), response);
             }
             boolean isFinal = response != null
-                    && connectedSince != REMOTE
+                    && connectedSince != REMOTE_SINCE_NANOS
                     && Objects.equals(Version.parse(response.cluster()), clusterVersion);
             query.completion().complete(new Completion(isFinal, time.nanos()));
             onResponse.run();
@@ -153,7 +153,7 @@ public final class PeerReleases implements ReleaseSource {
 
     /// Returns the lowest release that the etcd members last reported, or null if none is known.
     public @Nullable Version lowestEtcdRelease() {
-        return lowest(reports(members.get().members()).map(PeerClient.Versions::etcdRelease));
+        return lowestRelease(reports(members.get().members()).map(PeerClient.Versions::etcdRelease));
     }
 
     /// Returns whether the last reported release of any etcd member has a feature.
@@ -186,7 +186,7 @@ public final class PeerReleases implements ReleaseSource {
         if (!hasEnoughReports(membership)) {
             // The membership at an old entry may consist of members that have left.
             var remotes = transport.knownRemotes();
-            if (!remotes.stream().map(remote -> query(remote, REMOTE)).toList().stream()
+            if (!remotes.stream().map(remote -> query(remote, REMOTE_SINCE_NANOS)).toList().stream()
                     .allMatch(CompletableFuture::isDone)) {
                 return null;
             }
@@ -201,9 +201,9 @@ public final class PeerReleases implements ReleaseSource {
         var proposers =
                 sources.stream().filter(member -> isProposer(member, requestId)).toList();
         return Stream.of(
-                        lowest(reports(proposers).map(PeerClient.Versions::etcdRelease)),
-                        lowest(reports(sources).map(PeerClient.Versions::etcdRelease)),
-                        lowest(reports(sources).map(report -> Version.parse(report.peersEtcd()))))
+                        lowestRelease(reports(proposers).map(PeerClient.Versions::etcdRelease)),
+                        lowestRelease(reports(sources).map(PeerClient.Versions::etcdRelease)),
+                        lowestRelease(reports(sources).map(report -> Version.parse(report.peersEtcdRelease()))))
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElse(fallback);
@@ -237,7 +237,7 @@ public final class PeerReleases implements ReleaseSource {
         return peers.stream().flatMap(member -> Stream.ofNullable(responses.get(member.id())));
     }
 
-    private static @Nullable Version lowest(Stream<@Nullable Version> releases) {
+    private static @Nullable Version lowestRelease(Stream<@Nullable Version> releases) {
         var knownReleases = releases.<Version>flatMap(Stream::ofNullable).toList();
         return knownReleases.isEmpty() ? null : VersionPolicy.lowest(knownReleases);
     }

@@ -97,7 +97,7 @@ public final class ReleasePlan {
         }
         var next = obstacles.isEmpty() && reports.size() == membership.members().size() ? nextStep() : null;
         if (next != null) {
-            fixedReports().stream()
+            fixedReleaseReports().stream()
                     .filter(report -> !toleratesStep(report, next))
                     .forEach(this::addObstacle);
         }
@@ -107,10 +107,15 @@ public final class ReleasePlan {
     private void addReport(Member member, @Nullable Versions response) {
         var release = response == null ? null : Version.parse(response.server());
         if (response != null && release != null) {
-            var newest = Objects.requireNonNullElse(Version.parse(response.newest()), release);
+            var newest = Objects.requireNonNullElse(Version.parse(response.newestRelease()), release);
             var reported = Objects.requireNonNullElse(Version.parse(response.reported()), release);
             reports.add(new Report(
-                    member, release, newest.withoutPatch(), response.followsCluster(), response.ready(), reported));
+                    member,
+                    release,
+                    newest.withoutPatch(),
+                    response.followsCluster(),
+                    response.readyVersion(),
+                    reported));
             var autoUpgradeRelease = Version.parse(response.autoUpgrade());
             if (downgrade && autoUpgradeRelease != null && isBelow(target, autoUpgradeRelease.withoutPatch())) {
                 obstacles.add("member " + name(member) + " has --auto-upgrade-release=" + autoUpgradeRelease.shortText()
@@ -149,13 +154,13 @@ public final class ReleasePlan {
                 + "; replace it by Cetera first");
     }
 
-    private List<Report> fixedReports() {
+    private List<Report> fixedReleaseReports() {
         return reports.stream().filter(report -> !report.followsCluster()).toList();
     }
 
     private @Nullable Step nextStep() {
         boolean byEtcdProtocol =
-                downgrade && fixedReports().stream().anyMatch(report -> isBelow(target, report.minor()));
+                downgrade && fixedReleaseReports().stream().anyMatch(report -> isBelow(target, report.minor()));
         if (membership.downgradeTarget() != null) {
             return byEtcdProtocol && target.equals(membership.downgradeTarget()) ? null : new Step.SetDowngrade(null);
         }
@@ -164,10 +169,12 @@ public final class ReleasePlan {
             return null;
         }
         if (downgrade) {
-            return fixedReports().isEmpty() ? new Step.SetVersion(target, true) : new Step.SetDowngrade(target);
+            return fixedReleaseReports().isEmpty() ? new Step.SetVersion(target, true) : new Step.SetDowngrade(target);
         }
         var next = highestCommonVersion();
-        return isBelow(current, next) ? new Step.SetVersion(next, fixedReports().isEmpty()) : null;
+        return isBelow(current, next)
+                ? new Step.SetVersion(next, fixedReleaseReports().isEmpty())
+                : null;
     }
 
     /// Returns the highest version up to the target that all reporting members support.

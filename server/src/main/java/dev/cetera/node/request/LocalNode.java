@@ -335,7 +335,7 @@ public final class LocalNode implements Node {
 
     @Override
     public void awaitApplied(Callback<Long> callback) {
-        handlers.tasks().caughtUp(callback);
+        handlers.tasks().awaitApplied(callback);
     }
 
     @Override

@@ -28,12 +28,12 @@ record LocalHasher(MemberState state, Consensus consensus, Proposer proposer, Bl
 
     @Override
     public CompletableFuture<KvHash> hash() {
-        return CompletableFutures.on(executor, () -> state.machine().store().hashKv(0));
+        return CompletableFutures.runOn(executor, () -> state.machine().store().hashKv(0));
     }
 
     @Override
     public List<KvHash> compactionHashes(long afterRevision) {
-        return state.machine().store().compactionHashes().after(afterRevision);
+        return state.machine().store().compactionHashes().newerThan(afterRevision);
     }
 
     @Override

@@ -103,7 +103,7 @@ public final class CatchUpProgress {
     }
 
     /// Records the progress of an index rebuild, which ends with the fraction 1.
-    public synchronized void indexed(double completedFraction) {
+    public synchronized void updateIndexing(double completedFraction) {
         update(Phase.INDEX, completedFraction);
         if (completedFraction >= 1) {
             end(Phase.INDEX);

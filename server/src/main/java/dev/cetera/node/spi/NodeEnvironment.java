@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /// The dependencies that an [dev.cetera.node.engine.Engine] gets from its owner: all sources of nondeterminism and the
-/// lifecycle callbacks. Immutable; each `with` method returns a copy.
+/// lifecycle callbacks. Immutable; each `copyWith` method returns a copy.
 public final class NodeEnvironment implements Cloneable {
     private final TimeSource time;
     private final RaftTransport transport;
@@ -71,88 +71,88 @@ public final class NodeEnvironment implements Cloneable {
         return new NodeEnvironment(time, transport, peerClient, metrics, seed, onFatalError);
     }
 
-    private NodeEnvironment with(Consumer<NodeEnvironment> change) {
+    private NodeEnvironment copyWith(Consumer<NodeEnvironment> change) {
         try {
             var copy = (NodeEnvironment) clone();
             change.accept(copy);
             return copy;
-        } catch (CloneNotSupportedException impossible) {
-            throw new AssertionError(impossible);
+        } catch (CloneNotSupportedException e) {
+            throw new AssertionError(e);
         }
     }
 
     /// Sets the holder of the release that the member presents. Its value is accurate once bootstrap has finished.
     public NodeEnvironment withRelease(PresentedRelease presented) {
-        return with(copy -> copy.release = presented);
+        return copyWith(copy -> copy.release = presented);
     }
 
     /// Sets how the WAL is split into segments.
     public NodeEnvironment withWalOptions(WalOptions options) {
-        return with(copy -> copy.walOptions = options);
+        return copyWith(copy -> copy.walOptions = options);
     }
 
     /// Sets how much of the raft log stays in memory.
     public NodeEnvironment withLogLimits(LogLimits limits) {
-        return with(copy -> copy.logLimits = limits);
+        return copyWith(copy -> copy.logLimits = limits);
     }
 
     /// Sets the limits on work in flight.
     public NodeEnvironment withLimits(NodeLimits limits) {
-        return with(copy -> copy.nodeLimits = limits);
+        return copyWith(copy -> copy.nodeLimits = limits);
     }
 
     /// Sets the provider of client auth tokens.
     public NodeEnvironment withTokens(TokenProvider provider) {
-        return with(copy -> copy.tokenProvider = provider);
+        return copyWith(copy -> copy.tokenProvider = provider);
     }
 
     /// Sets the password hasher.
     public NodeEnvironment withPasswordHasher(PasswordHasher hasher) {
-        return with(copy -> copy.passwordHasher = hasher);
+        return copyWith(copy -> copy.passwordHasher = hasher);
     }
 
     /// Sets the object in which the member records how far it has caught up, from before its files are opened.
     public NodeEnvironment withCatchUp(CatchUpProgress progress) {
-        return with(copy -> copy.catchUp = progress);
+        return copyWith(copy -> copy.catchUp = progress);
     }
 
     /// Sets the function that replaces a URL's host name with its address. It returns the URL unchanged if the host
     /// is already an address or cannot be resolved. It may block, and only [dev.cetera.node.engine.Engine#open]
     /// calls it.
     public NodeEnvironment withUrlResolver(UnaryOperator<String> resolver) {
-        return with(copy -> copy.urlResolver = resolver);
+        return copyWith(copy -> copy.urlResolver = resolver);
     }
 
     /// Sets the executor that continues linearizable reads. It never gets more tasks than there are waiting
     /// readers.
     public NodeEnvironment withReadExecutor(Executor executor) {
-        return with(copy -> copy.readExecutor = executor);
+        return copyWith(copy -> copy.readExecutor = executor);
     }
 
     /// Sets the number of threads that rebuild the key index. The default of 1 is deterministic.
     public NodeEnvironment withRebuildThreads(int threads) {
-        return with(copy -> copy.rebuildThreads = threads);
+        return copyWith(copy -> copy.rebuildThreads = threads);
     }
 
     /// Sets the executor that runs the next step of a compaction after a pause.
     public NodeEnvironment withCompactionScheduler(Executor scheduler) {
-        return with(copy -> copy.compactionScheduler = scheduler);
+        return copyWith(copy -> copy.compactionScheduler = scheduler);
     }
 
     /// Sets the callback that runs once, just before the publication is logged. Tools connect when they see that line.
     public NodeEnvironment withBeforePublished(Runnable callback) {
-        return with(copy -> copy.beforePublished = callback);
+        return copyWith(copy -> copy.beforePublished = callback);
     }
 
     /// Sets the callback that runs once, when this member's attributes are published and it may serve clients.
     public NodeEnvironment withOnPublished(Runnable callback) {
-        return with(copy -> copy.onPublished = callback);
+        return copyWith(copy -> copy.onPublished = callback);
     }
 
     /// Sets the callback that runs once if this member is permanently removed. The owner must then stop it
     /// gracefully.
     public NodeEnvironment withOnRemoved(Runnable callback) {
-        return with(copy -> copy.onRemoved = callback);
+        return copyWith(copy -> copy.onRemoved = callback);
     }
 
     public PresentedRelease release() {

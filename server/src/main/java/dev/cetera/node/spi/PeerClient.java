@@ -38,9 +38,9 @@ public interface PeerClient {
     /// @param server its release, such as `3.3.27`
     /// @param cluster the cluster version, such as `3.3.0`, or `not_decided`
     /// @param program `cetera`; empty for etcd, which does not report it
-    /// @param newest the newest release that it can present; empty if it presents only `server`
-    /// @param ready the cluster version for which etcd can take over its directory; empty if none or unknown
-    /// @param peersEtcd the lowest known release of its etcd peers; empty if it knows none
+    /// @param newestRelease the newest release that it can present; empty if it presents only `server`
+    /// @param readyVersion the cluster version for which etcd can take over its directory; empty if none or unknown
+    /// @param peersEtcdRelease the lowest known release of its etcd peers; empty if it knows none
     /// @param certificateRejection its [PeerClient#certificateRejection], at releases that require no certificate
     /// @param reported the server version that its clients see, if that is higher than `server`; otherwise empty
     /// @param autoUpgrade the release of its `--auto-upgrade-release`; empty if it has none
@@ -48,9 +48,9 @@ public interface PeerClient {
             String server,
             String cluster,
             String program,
-            String newest,
-            String ready,
-            String peersEtcd,
+            String newestRelease,
+            String readyVersion,
+            String peersEtcdRelease,
             String certificateRejection,
             String reported,
             String autoUpgrade) {
@@ -61,12 +61,29 @@ public interface PeerClient {
         }
 
         public Versions withCertificateRejection(String rejection) {
-            return new Versions(server, cluster, program, newest, ready, peersEtcd, rejection, reported, autoUpgrade);
+            return new Versions(
+                    server,
+                    cluster,
+                    program,
+                    newestRelease,
+                    readyVersion,
+                    peersEtcdRelease,
+                    rejection,
+                    reported,
+                    autoUpgrade);
         }
 
         public Versions withProgram(String newProgram) {
             return new Versions(
-                    server, cluster, newProgram, newest, ready, peersEtcd, certificateRejection, reported, autoUpgrade);
+                    server,
+                    cluster,
+                    newProgram,
+                    newestRelease,
+                    readyVersion,
+                    peersEtcdRelease,
+                    certificateRejection,
+                    reported,
+                    autoUpgrade);
         }
 
         public Versions withUpgrade(Version reportedRelease, @Nullable Version autoUpgradeRelease) {
@@ -74,9 +91,9 @@ public interface PeerClient {
                     server,
                     cluster,
                     program,
-                    newest,
-                    ready,
-                    peersEtcd,
+                    newestRelease,
+                    readyVersion,
+                    peersEtcdRelease,
                     certificateRejection,
                     reportedRelease.text().equals(server) ? "" : reportedRelease.text(),
                     autoUpgradeRelease == null ? "" : autoUpgradeRelease.text());
@@ -115,7 +132,7 @@ public interface PeerClient {
 
         /// Returns whether the member changes its release with the cluster version.
         public boolean followsCluster() {
-            return !newest.isEmpty();
+            return !newestRelease.isEmpty();
         }
 
         /// Returns whether the member accepts a pre-hashed password.

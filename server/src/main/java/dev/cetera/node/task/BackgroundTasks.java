@@ -131,7 +131,7 @@ public final class BackgroundTasks {
     }
 
     /// See [dev.cetera.node.PeerRequestHandler#awaitApplied].
-    public void caughtUp(Callback<Long> callback) {
+    public void awaitApplied(Callback<Long> callback) {
         appliedIndexWaiters.await(status.get().commit(), time.nanos(), callback);
     }
 
@@ -154,7 +154,7 @@ public final class BackgroundTasks {
             public void onError(Refusal refusal) {
                 if (refusal == Refusal.NOT_LEADER) {
                     // A new leader becomes the lease primary only after it has applied all committed entries.
-                    caughtUp(Callback.andThen(callback, _ -> leaseRenewer.renew(lease, callback)));
+                    awaitApplied(Callback.andThen(callback, _ -> leaseRenewer.renew(lease, callback)));
                 } else {
                     callback.onError(refusal);
                 }

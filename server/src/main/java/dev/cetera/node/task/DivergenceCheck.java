@@ -54,7 +54,7 @@ public final class DivergenceCheck {
         HIGHER_AUTH_REVISION,
         LOWER_AUTH_REVISION;
 
-        boolean holds(Progress peer, Progress before, Progress after) {
+        boolean appliesTo(Progress peer, Progress before, Progress after) {
             boolean caughtUp = peer.index() >= before.index();
             return switch (this) {
                 case HIGHER_REVISION -> peer.revision() > after.revision();
@@ -169,8 +169,8 @@ public final class DivergenceCheck {
     /// if a second response confirms it.
     private CompletableFuture<List<Sample>> sample(Member peer, Progress before) {
         return client.progress(peer)
-                .thenCompose(first -> Difference.LOWER_REVISION.holds(first, before, before)
-                                || Difference.LOWER_AUTH_REVISION.holds(first, before, before)
+                .thenCompose(first -> Difference.LOWER_REVISION.appliesTo(first, before, before)
+                                || Difference.LOWER_AUTH_REVISION.appliesTo(first, before, before)
                         ? client.progress(peer)
                         : CompletableFuture.completedFuture(first))
                 .handle((progress, failure) -> {
@@ -199,7 +199,7 @@ public final class DivergenceCheck {
         List<Sample> differing = List.of();
         for (var difference : Difference.values()) {
             var matches = samples.stream()
-                    .filter(sample -> difference.holds(sample.progress(), before, after))
+                    .filter(sample -> difference.appliesTo(sample.progress(), before, after))
                     .toList();
             differing = matches.size() > differing.size() ? matches : differing;
         }

@@ -53,7 +53,7 @@ final class VersionMonitor {
     private final TimeSource time;
     private final Supplier<Status> status;
     private final Proposer proposer;
-    private final PresentedRelease presented;
+    private final PresentedRelease presentedRelease;
     private final Consumer<Callback<Long>> linearize;
     private final RetryGuard adoptionGuard = new RetryGuard();
     private final long downgradeCheckNanos;
@@ -84,7 +84,7 @@ final class VersionMonitor {
             Supplier<Status> status,
             Proposer proposer,
             Consumer<Callback<Long>> linearize,
-            PresentedRelease presented,
+            PresentedRelease presentedRelease,
             long downgradeCheckNanos) {
         this.memberId = memberId;
         this.members = members;
@@ -93,7 +93,7 @@ final class VersionMonitor {
         this.status = status;
         this.proposer = proposer;
         this.linearize = linearize;
-        this.presented = presented;
+        this.presentedRelease = presentedRelease;
         this.downgradeCheckNanos = downgradeCheckNanos;
         this.nextDowngradeCheckNanos = time.nanos();
         this.lastRoundNanos = time.nanos() - ROUND_NANOS;
@@ -117,7 +117,7 @@ final class VersionMonitor {
     }
 
     private Version ownRelease() {
-        return Releases.presentedAt(members.current().version(), presented.get());
+        return Releases.presentedAt(members.current().version(), presentedRelease.get());
     }
 
     private boolean mayChange() {
@@ -187,7 +187,7 @@ final class VersionMonitor {
     private CompletableFuture<Release> fetchRelease(Member member, @Nullable Version clusterVersion) {
         if (member.id() == memberId) {
             return CompletableFuture.completedFuture(new Release(
-                    memberId, ownRelease().text(), presented.reported().text()));
+                    memberId, ownRelease().text(), presentedRelease.reported().text()));
         }
         return peerClient.versions(member).handle((versions, error) -> {
             if (versions != null) {

@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 
 /// Serves Cetera's own peer endpoints for autopilot and the cluster status. Stateless.
 public final class AutopilotEndpoints {
-    public static final String REPORT = "/members/report";
+    public static final String REPORT_PATH = "/members/report";
 
     private AutopilotEndpoints() {}
 
@@ -29,7 +29,7 @@ public final class AutopilotEndpoints {
     public static Map<String, HttpRouter.Handler> routes(
             Node node, Function<JoinRequest, JoinCredentials> credentials) {
         return Map.of(
-                REPORT,
+                REPORT_PATH,
                 report(node::report),
                 "/members/join",
                 (request, reply) -> join(node, credentials, request, reply));

@@ -37,7 +37,7 @@ import java.util.stream.Collectors;
 /// Thread-safe.
 public final class PeerEndpoints {
     private static final Log LOG = Log.of("etcdserver/api/etcdhttp");
-    private static final String PROMOTE = "/members/promote/";
+    private static final String PROMOTE_PATH = "/members/promote/";
     private static final String CLUSTER_ID = "X-Etcd-Cluster-Id";
 
     private final Node node;
@@ -65,7 +65,7 @@ public final class PeerEndpoints {
                         endpoints::hashKv,
                         "/members/progress",
                         endpoints::progress,
-                        PROMOTE,
+                        PROMOTE_PATH,
                         endpoints::promote,
                         "/downgrade/enabled",
                         endpoints::downgradeEnabled,
@@ -109,7 +109,7 @@ public final class PeerEndpoints {
             return;
         }
         Consumer<Response> replyWithClusterId = result -> reply.accept(result.withHeader(CLUSTER_ID, clusterId()));
-        var text = request.path().substring(PROMOTE.length());
+        var text = request.path().substring(PROMOTE_PATH.length());
         long id;
         try {
             id = parseUnsigned(text);

@@ -22,7 +22,7 @@ final class AutopilotClient {
     private static final int MAX_RESPONSE_BYTES = 1 << 20;
 
     /// The report of a member that does not serve one: etcd, or an earlier Cetera.
-    private static final MemberReport RUNNING =
+    private static final MemberReport FALLBACK_REPORT =
             MemberReport.newBuilder().setState(MemberReport.State.RUNNING).build();
 
     private final PeerHttpClient http;
@@ -43,8 +43,8 @@ final class AutopilotClient {
                         0,
                         MAX_RESPONSE_BYTES,
                         TIMEOUT_NANOS))
-                .thenApply(
-                        response -> response.status() == 404 ? RUNNING : parse(url, response, MemberReport.parser()));
+                .thenApply(response ->
+                        response.status() == 404 ? FALLBACK_REPORT : parse(url, response, MemberReport.parser()));
     }
 
     CompletableFuture<MemberReport> report(Member member) {
@@ -52,7 +52,7 @@ final class AutopilotClient {
                 .thenCompose(report -> report.getID() != 0
                         ? CompletableFuture.completedFuture(report)
                         : metrics.metrics(member).handle((scraped, error) -> {
-                            var fallbackReport = RUNNING.toBuilder().setID(member.id());
+                            var fallbackReport = FALLBACK_REPORT.toBuilder().setID(member.id());
                             return (error == null ? withMetrics(fallbackReport, scraped) : fallbackReport).build();
                         }));
     }

@@ -169,11 +169,11 @@ final class HashKvClient implements AutoCloseable {
         try {
             var object = JsonParser.parseString(json).getAsJsonObject();
             var header = object.getAsJsonObject("header");
-            long revision = header == null ? 0 : number(header.get("revision"));
+            long revision = header == null ? 0 : longOrZero(header.get("revision"));
             return HashKVResponse.newBuilder()
                     .setHeader(ResponseHeader.newBuilder().setRevision(revision))
-                    .setHash((int) number(object.get("hash")))
-                    .setCompactRevision(number(object.get("compact_revision")))
+                    .setHash((int) longOrZero(object.get("hash")))
+                    .setCompactRevision(longOrZero(object.get("compact_revision")))
                     .build();
         } catch (JsonParseException
                 | IllegalStateException
@@ -184,7 +184,7 @@ final class HashKvClient implements AutoCloseable {
         }
     }
 
-    private static long number(@Nullable JsonElement field) {
+    private static long longOrZero(@Nullable JsonElement field) {
         return field == null || field.isJsonNull() ? 0 : Long.parseLong(field.getAsString());
     }
 

@@ -20,11 +20,11 @@ public final class AppendFrameReader implements FrameReader {
 
     /// The frame field that is being read.
     private enum FrameField {
-        TYPE,
-        COUNT,
+        FRAME_TYPE,
+        ENTRY_COUNT,
         ENTRY_SIZE,
         ENTRY,
-        COMMIT,
+        COMMIT_INDEX,
         MESSAGE_SIZE,
         MESSAGE
     }
@@ -32,7 +32,7 @@ public final class AppendFrameReader implements FrameReader {
     private final long localId;
     private final long remoteId;
     private final FrameAccumulator frameAccumulator = new FrameAccumulator();
-    private FrameField expected = FrameField.TYPE;
+    private FrameField nextField = FrameField.FRAME_TYPE;
 
     private long term;
     private long index;
@@ -59,11 +59,11 @@ public final class AppendFrameReader implements FrameReader {
 
     /// Consumes the completed field and advances to the next. Returns the message if that field ended the frame.
     private @Nullable Decoded step() throws MalformedException {
-        switch (expected) {
-            case TYPE -> {
+        switch (nextField) {
+            case FRAME_TYPE -> {
                 return onType(frameAccumulator.bytes()[0]);
             }
-            case COUNT -> onEntryCount(frameAccumulator.asLong());
+            case ENTRY_COUNT -> onEntryCount(frameAccumulator.asLong());
             case ENTRY_SIZE -> expect(FrameField.ENTRY, checkedSize(frameAccumulator.asLong()));
             case ENTRY -> {
                 entries.add(RaftCodec.readEntry(
@@ -71,7 +71,7 @@ public final class AppendFrameReader implements FrameReader {
                 remainingEntries--;
                 expectEntry();
             }
-            case COMMIT -> {
+            case COMMIT_INDEX -> {
                 return finishAppend(frameAccumulator.asLong());
             }
             case MESSAGE_SIZE -> expect(FrameField.MESSAGE, checkedSize(frameAccumulator.asLong()));
@@ -85,12 +85,12 @@ public final class AppendFrameReader implements FrameReader {
     private @Nullable Decoded onType(byte type) throws MalformedException {
         frameBytes = 0;
         switch (type) {
-            case AppendFrameWriter.HEARTBEAT -> {
-                expect(FrameField.TYPE, 1);
+            case AppendFrameWriter.TYPE_HEARTBEAT -> {
+                expect(FrameField.FRAME_TYPE, 1);
                 return new Decoded.LinkHeartbeat();
             }
-            case AppendFrameWriter.ENTRIES -> expect(FrameField.COUNT, Long.BYTES);
-            case AppendFrameWriter.FULL -> expect(FrameField.MESSAGE_SIZE, Long.BYTES);
+            case AppendFrameWriter.TYPE_ENTRIES -> expect(FrameField.ENTRY_COUNT, Long.BYTES);
+            case AppendFrameWriter.TYPE_MESSAGE -> expect(FrameField.MESSAGE_SIZE, Long.BYTES);
             default ->
                 throw new MalformedException(
                         "failed to parse type " + Byte.toUnsignedInt(type) + " in msgappv2 stream");
@@ -113,7 +113,7 @@ public final class AppendFrameReader implements FrameReader {
         if (remainingEntries > 0) {
             expect(FrameField.ENTRY_SIZE, Long.BYTES);
         } else {
-            expect(FrameField.COMMIT, Long.BYTES);
+            expect(FrameField.COMMIT_INDEX, Long.BYTES);
         }
     }
 
@@ -125,7 +125,7 @@ public final class AppendFrameReader implements FrameReader {
         var append = new Message.Append(localId, remoteId, term, term, index, List.copyOf(entries), commit);
         entries = new ArrayList<>();
         index = append.lastIndex();
-        expect(FrameField.TYPE, 1);
+        expect(FrameField.FRAME_TYPE, 1);
         return new Decoded.RaftMessage(append);
     }
 
@@ -136,12 +136,12 @@ public final class AppendFrameReader implements FrameReader {
         }
         term = append.term();
         index = append.lastIndex();
-        expect(FrameField.TYPE, 1);
+        expect(FrameField.FRAME_TYPE, 1);
         return decoded;
     }
 
     private void expect(FrameField next, int length) {
-        expected = next;
+        nextField = next;
         frameAccumulator.expect(length);
     }
 

@@ -13,9 +13,9 @@ import io.netty.buffer.ByteBuf;
 /// 02 · u64be size · message                                   any append; it sets the position
 /// ```
 public final class AppendFrameWriter implements FrameWriter {
-    static final int HEARTBEAT = 0;
-    static final int ENTRIES = 1;
-    static final int FULL = 2;
+    static final int TYPE_HEARTBEAT = 0;
+    static final int TYPE_ENTRIES = 1;
+    static final int TYPE_MESSAGE = 2;
 
     private long term;
     private long index;
@@ -45,7 +45,7 @@ public final class AppendFrameWriter implements FrameWriter {
             throw new IllegalArgumentException("not an append: " + message);
         }
         if (isContinuation(append)) {
-            out.writeByte(ENTRIES).writeLong(append.entries().size());
+            out.writeByte(TYPE_ENTRIES).writeLong(append.entries().size());
             for (var entry : append.entries()) {
                 int size = MessageCodec.size(entry);
                 out.writeLong(size).ensureWritable(size);
@@ -55,7 +55,7 @@ public final class AppendFrameWriter implements FrameWriter {
             out.writeLong(append.commit());
         } else {
             int size = MessageCodec.size(append);
-            out.writeByte(FULL).writeLong(size);
+            out.writeByte(TYPE_MESSAGE).writeLong(size);
             MessageFrameWriter.writeUnframed(append, size, out);
             term = append.term();
         }
@@ -64,6 +64,6 @@ public final class AppendFrameWriter implements FrameWriter {
 
     @Override
     public void writeHeartbeat(ByteBuf out) {
-        out.writeByte(HEARTBEAT);
+        out.writeByte(TYPE_HEARTBEAT);
     }
 }

@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBuf;
 
 /// Handles the body and the end of one request under `/raft`. Confined to the connection's event loop.
 interface Exchange {
-    enum End {
+    enum ContentState {
         MORE,
         LAST,
         /// The body is malformed HTTP, and no more content follows.
@@ -12,7 +12,7 @@ interface Exchange {
     }
 
     /// Handles a part of the body. The caller releases the buffer.
-    void onContent(ByteBuf bytes, End end);
+    void onContent(ByteBuf bytes, ContentState end);
 
     /// Called when the channel's writability changes.
     default void writabilityChanged() {}

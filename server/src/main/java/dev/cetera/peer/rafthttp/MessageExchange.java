@@ -31,13 +31,13 @@ final class MessageExchange implements Exchange {
     }
 
     @Override
-    public void onContent(ByteBuf bytes, End end) {
+    public void onContent(ByteBuf bytes, ContentState end) {
         var buffer = body;
         if (buffer == null) {
             return;
         }
         int length = bytes.readableBytes();
-        if (end == End.MALFORMED) {
+        if (end == ContentState.MALFORMED) {
             rejectUnreadable("malformed chunked encoding");
         } else if (length > peerContext.options().maxPostBytes() - buffer.readableBytes()) {
             rejectUnreadable("http: request body too large");
@@ -45,7 +45,7 @@ final class MessageExchange implements Exchange {
             rejectUnreadable("too many bytes are being received concurrently");
         } else {
             buffer.writeBytes(bytes);
-            if (end == End.LAST) {
+            if (end == ContentState.LAST) {
                 handleBody(buffer);
             }
         }

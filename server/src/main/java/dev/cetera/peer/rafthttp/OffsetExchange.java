@@ -30,12 +30,12 @@ final class OffsetExchange implements Exchange {
     }
 
     @Override
-    public void onContent(ByteBuf bytes, End end) {
-        if (end == End.MALFORMED || bytes.isReadable()) {
+    public void onContent(ByteBuf bytes, ContentState end) {
+        if (end == ContentState.MALFORMED || bytes.isReadable()) {
             responder.rejectAndClose(400, "unexpected request body");
-        } else if (end == End.LAST && !context.tryAcquireDatabase()) {
+        } else if (end == ContentState.LAST && !context.tryAcquireDatabase()) {
             responder.reject(503, "too many concurrent snapshots");
-        } else if (end == End.LAST) {
+        } else if (end == ContentState.LAST) {
             try {
                 peerContext.fileExecutor().execute(this::lookUp);
             } catch (RejectedExecutionException e) {

@@ -81,9 +81,10 @@ final class RaftHandler extends ChannelDuplexHandler {
         if (currentResponder.hasResponded()) {
             currentResponder.discard(content.content());
         } else if (isMalformed) {
-            currentExchange.onContent(content.content(), Exchange.End.MALFORMED);
+            currentExchange.onContent(content.content(), Exchange.ContentState.MALFORMED);
         } else {
-            currentExchange.onContent(content.content(), isLast ? Exchange.End.LAST : Exchange.End.MORE);
+            currentExchange.onContent(
+                    content.content(), isLast ? Exchange.ContentState.LAST : Exchange.ContentState.MORE);
         }
         if (isLast) {
             currentResponder.requestEnded();

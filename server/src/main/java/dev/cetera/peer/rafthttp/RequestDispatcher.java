@@ -169,7 +169,7 @@ final class RequestDispatcher {
         }
 
         @Override
-        public void onContent(ByteBuf bytes, End end) {}
+        public void onContent(ByteBuf bytes, ContentState end) {}
 
         @Override
         public void writabilityChanged() {

@@ -85,7 +85,7 @@ final class SnapshotExchange implements Exchange {
     }
 
     @Override
-    public void onContent(ByteBuf bytes, End end) {
+    public void onContent(ByteBuf bytes, ContentState end) {
         if (ended) {
             return;
         }
@@ -95,10 +95,10 @@ final class SnapshotExchange implements Exchange {
         while (receiving && bytes.isReadable()) {
             bufferBytes(bytes);
         }
-        if (end == End.MALFORMED) {
+        if (end == ContentState.MALFORMED) {
             abort();
             var _ = channel.close();
-        } else if (end == End.LAST && !ended) {
+        } else if (end == ContentState.LAST && !ended) {
             ended = true;
             if (receiving) {
                 queueWriteBuffer();

@@ -15,7 +15,7 @@ final class TransferThrottle {
     /// The longest pause, which must stay below the idle timeout of a peer connection.
     static final long MAX_CREDIT_NANOS = 250_000_000;
 
-    private static final int SENDING_PER_PAUSE = 2;
+    private static final int SEND_TO_PAUSE_RATIO = 2;
 
     /// The entry that is being timed, or 0.
     private long timedIndex;
@@ -37,8 +37,9 @@ final class TransferThrottle {
     boolean mustPause(long lastIndex, long commit, long nowNanos) {
         long elapsed = nowNanos - lastNanos;
         lastNanos = nowNanos;
-        creditNanos =
-                paused ? creditNanos - elapsed : Math.min(MAX_CREDIT_NANOS, creditNanos + elapsed / SENDING_PER_PAUSE);
+        creditNanos = paused
+                ? creditNanos - elapsed
+                : Math.min(MAX_CREDIT_NANOS, creditNanos + elapsed / SEND_TO_PAUSE_RATIO);
         if (timedIndex != 0 && timedIndex <= commit) {
             fastestNanos = Math.min(fastestNanos, nowNanos - timedSinceNanos);
             timedIndex = 0;

@@ -37,7 +37,7 @@ public record RangeEncoder(ResponseHeader header, RawRangeResponse response) {
     };
 
     /// Returns the part of the range that has yet to be read, or null if it is all in memory.
-    public @Nullable StreamedRange rest() {
+    public @Nullable StreamedRange unreadRange() {
         return response.stream();
     }
 
@@ -48,13 +48,13 @@ public record RangeEncoder(ResponseHeader header, RawRangeResponse response) {
     }
 
     /// Returns this response without the key-values that have yet to be read.
-    ResponseOutline<RangeResponse> outline(StreamedRange rest) {
+    ResponseOutline<RangeResponse> outline(StreamedRange unreadRange) {
         var message = RangeResponse.newBuilder()
                 .setHeader(header)
                 .setMore(response.more())
                 .setCount(response.count())
                 .build();
-        var gap = new ResponseOutline.Gap(0, rest.kvCount(), rest.bytes());
+        var gap = new ResponseOutline.Gap(0, unreadRange.kvCount(), unreadRange.bytes());
         return new ResponseOutline<>(message, List.of(gap));
     }
 
@@ -65,9 +65,9 @@ public record RangeEncoder(ResponseHeader header, RawRangeResponse response) {
         for (KeyValue kv : response.kvs()) {
             size += kv.repeatedFieldBytes();
         }
-        var rest = response.stream();
-        if (rest != null) {
-            size += rest.bytes();
+        var unreadRange = response.stream();
+        if (unreadRange != null) {
+            size += unreadRange.bytes();
         }
         if (response.more()) {
             size += CodedOutputStream.computeBoolSize(RangeResponse.MORE_FIELD_NUMBER, true);

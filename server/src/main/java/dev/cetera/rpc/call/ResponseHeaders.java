@@ -8,7 +8,7 @@ public record ResponseHeaders(Node node) {
     /// Creates a header.
     ///
     /// @param revision the revision of the operation, or 0 for the store's current revision
-    public ResponseHeader at(long revision) {
+    public ResponseHeader atRevision(long revision) {
         return ResponseHeader.newBuilder()
                 .setClusterId(node.clusterId())
                 .setMemberId(node.memberId())
@@ -18,7 +18,7 @@ public record ResponseHeaders(Node node) {
     }
 
     public ResponseHeader complete(ResponseHeader partial) {
-        return at(partial.getRevision());
+        return atRevision(partial.getRevision());
     }
 
     /// Creates a header without a revision, for membership responses.

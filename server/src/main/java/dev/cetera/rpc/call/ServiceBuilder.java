@@ -81,7 +81,7 @@ public final class ServiceBuilder {
             MethodDescriptor.Marshaller<A> responseMarshaller,
             ServerCallHandler<InputStream, A> handler) {
         methods.add(ServerMethodDefinition.create(
-                method.toBuilder(RequestParser.BYTES, responseMarshaller).build(), handler));
+                method.toBuilder(RequestParser.MARSHALLER, responseMarshaller).build(), handler));
         return this;
     }
 

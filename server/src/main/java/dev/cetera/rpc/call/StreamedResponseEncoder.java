@@ -16,7 +16,7 @@ import java.util.Queue;
 /// Reads and encodes the key-values of a response as the client consumes them. Chunks are requested one at a time,
 /// from any thread.
 final class StreamedResponseEncoder implements ChunkedResponseSink.Source {
-    private final StreamedRange rest;
+    private final StreamedRange unreadRange;
     private final Runnable sentCallback;
 
     /// The sections that have not been started.
@@ -27,17 +27,17 @@ final class StreamedResponseEncoder implements ChunkedResponseSink.Source {
 
     private long remaining;
 
-    /// @param rest the key-values of all sections
+    /// @param unreadRange the key-values of all sections
     /// @param sentCallback closes the call
-    StreamedResponseEncoder(ResponseLayout layout, StreamedRange rest, Runnable sentCallback) {
+    StreamedResponseEncoder(ResponseLayout layout, StreamedRange unreadRange, Runnable sentCallback) {
         this.sections = new ArrayDeque<>(layout.sections());
-        this.rest = rest;
+        this.unreadRange = unreadRange;
         this.sentCallback = sentCallback;
     }
 
     @Override
-    public void dependent(int bytes, ChunkedResponseSink.ChunkConsumer chunkConsumer) {
-        rest.readNext(bytes, new Callback<>() {
+    public void nextChunk(int bytes, ChunkedResponseSink.ChunkConsumer chunkConsumer) {
+        unreadRange.readNext(bytes, new Callback<>() {
             @Override
             public void onSuccess(List<KeyValue> kvs) {
                 if (kvs.isEmpty()) {
@@ -104,6 +104,6 @@ final class StreamedResponseEncoder implements ChunkedResponseSink.Source {
 
     @Override
     public void onDropped() {
-        rest.close();
+        unreadRange.close();
     }
 }

@@ -113,8 +113,8 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
         @Override
         public void onSuccess(A value) {
             memory.release();
-            if (value instanceof RangeEncoder encoder && encoder.rest() != null) {
-                var rest = Objects.requireNonNull(encoder.rest());
+            if (value instanceof RangeEncoder encoder && encoder.unreadRange() != null) {
+                var rest = Objects.requireNonNull(encoder.unreadRange());
                 sendStreamed(encoder.outline(rest), rest, encoder::withKeyValues);
                 return;
             }

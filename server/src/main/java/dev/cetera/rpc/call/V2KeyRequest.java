@@ -7,5 +7,5 @@ import com.google.protobuf.Message;
 ///
 /// @param client has a user only if v2 auth has verified it
 /// @param key the normalized path, without the namespace
-/// @param equivalent the v3 request that reads or writes the same keys
-public record V2KeyRequest(Client client, ByteString key, Message equivalent) {}
+/// @param v3Equivalent the v3 request that reads or writes the same keys
+public record V2KeyRequest(Client client, ByteString key, Message v3Equivalent) {}

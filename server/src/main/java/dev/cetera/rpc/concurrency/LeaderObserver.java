@@ -65,12 +65,12 @@ final class LeaderObserver {
                     .setStartRevision(response.getHeader().getRevision());
             watch(request, this::onCandidateEvent);
         } else {
-            follow(response.getHeader(), response.getKvs(0));
+            followLeader(response.getHeader(), response.getKvs(0));
         }
     }
 
     /// Sends a leader to the client and starts watching its key.
-    private void follow(ResponseHeader header, KeyValue leader) {
+    private void followLeader(ResponseHeader header, KeyValue leader) {
         sendLeader(header, leader);
         var request =
                 WatchCreateRequest.newBuilder().setKey(leader.getKey()).setStartRevision(header.getRevision() + 1);
@@ -98,7 +98,7 @@ final class LeaderObserver {
                 var header = response.getHeader().toBuilder()
                         .setRevision(event.getKv().getModRevision())
                         .build();
-                follow(header, event.getKv());
+                followLeader(header, event.getKv());
                 return;
             }
         }

@@ -36,7 +36,7 @@ final class QueueKeys {
     }
 
     /// Returns a request for the last key created before a revision.
-    static RangeRequest lastBefore(ByteString name, long revision) {
+    static RangeRequest lastCreatedBefore(ByteString name, long revision) {
         return singleKeyRange(name, SortOrder.DESCEND)
                 .setMaxCreateRevision(revision - 1)
                 .build();

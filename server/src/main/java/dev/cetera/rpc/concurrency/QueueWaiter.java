@@ -138,7 +138,7 @@ final class QueueWaiter {
     /// Reads the predecessor and this contender's own key in one transaction.
     private void checkPredecessor() {
         var request = TxnRequest.newBuilder()
-                .addSuccess(QueueKeys.op(QueueKeys.lastBefore(acquireRequest.name(), revision)))
+                .addSuccess(QueueKeys.op(QueueKeys.lastCreatedBefore(acquireRequest.name(), revision)))
                 .addSuccess(QueueKeys.op(QueueKeys.key(acquireRequest.key())))
                 .build();
         client.txn(request, new Callbacks<>(this::onPredecessorChecked, this::fail));
@@ -158,12 +158,12 @@ final class QueueWaiter {
         } else if (ownKey.getKvs(0).getModRevision() == writeHeader.getRevision()) {
             succeed(response.getHeader());
         } else {
-            claim();
+            rewriteKey();
         }
     }
 
     /// Rewrites the key after another call has written it, because that call may be about to delete it.
-    private void claim() {
+    private void rewriteKey() {
         var key = acquireRequest.key();
         var request = TxnRequest.newBuilder()
                 .addCompare(QueueKeys.createdAt(key, revision))

@@ -34,7 +34,7 @@ public final class CallerContext {
     /// @param streamId the stream ID that [ChunkedResponseSink#streamId] returned when the call started
     static <Q, A> ServerCall<Q, A> with(ServerCall<Q, A> call, Caller caller, int streamId) {
         var attributes = call.getAttributes().toBuilder();
-        return with(call, attributes.set(CALLER, caller).set(ChunkedResponseSink.STREAM, streamId));
+        return with(call, attributes.set(CALLER, caller).set(ChunkedResponseSink.STREAM_ID, streamId));
     }
 
     /// Returns the call's credential, for a service that authenticates each request on a stream.

@@ -216,7 +216,8 @@ final class AuthService {
                 (node, request, callback) -> node.authRequest(
                         requestSetter.apply(InternalRaftRequest.newBuilder(), request),
                         type,
-                        new MappingCallback<>(callback, response -> headerSetter.apply(response, headers.at(0)))));
+                        new MappingCallback<>(
+                                callback, response -> headerSetter.apply(response, headers.atRevision(0)))));
     }
 
     private void authenticate(Node node, AuthenticateRequest request, Callback<AuthenticateResponse> callback) {
@@ -224,7 +225,8 @@ final class AuthService {
                 request,
                 new MappingCallback<>(
                         callback,
-                        response ->
-                                response.toBuilder().setHeader(headers.at(0)).build()));
+                        response -> response.toBuilder()
+                                .setHeader(headers.atRevision(0))
+                                .build()));
     }
 }

@@ -108,7 +108,7 @@ final class HealthService {
     }
 
     private static MethodDescriptor<InputStream, InputStream> method(String name, MethodType type) {
-        return MethodDescriptor.newBuilder(RequestParser.BYTES, RequestParser.BYTES)
+        return MethodDescriptor.newBuilder(RequestParser.MARSHALLER, RequestParser.MARSHALLER)
                 .setType(type)
                 .setFullMethodName(MethodDescriptor.generateFullMethodName(NAME, name))
                 .build();

@@ -65,7 +65,7 @@ final class KvService {
         node.range(
                 request,
                 new MappingCallback<>(
-                        callback, response -> new RangeEncoder(headers.at(response.revision()), response)));
+                        callback, response -> new RangeEncoder(headers.atRevision(response.revision()), response)));
     }
 
     private void put(Node node, PutRequest request, Callback<PutResponse> callback) {

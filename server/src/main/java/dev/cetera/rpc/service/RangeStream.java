@@ -157,7 +157,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
 
         @Override
         public void onSuccess(RangeEncoder encoder) {
-            var rest = encoder.rest();
+            var rest = encoder.unreadRange();
             if (call.isCancelled()) {
                 if (rest != null) {
                     rest.close();

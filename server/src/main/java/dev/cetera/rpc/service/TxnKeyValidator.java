@@ -47,7 +47,7 @@ final class TxnKeyValidator {
     /// The deleted key ranges, as disjoint intervals from start to end.
     private final TreeMap<byte[], byte[]> deletedRanges = new TreeMap<>(ORDER);
     /// The lowest start key of an open-ended deletion, or null if there is none.
-    private byte @Nullable [] deletedFrom;
+    private byte @Nullable [] openDeleteStart;
     /// The highest key of a put that keeps the current value or lease, or null if there is none.
     private byte @Nullable [] maxPreservingPut;
 
@@ -116,8 +116,8 @@ final class TxnKeyValidator {
         addPreservingPut(failure.maxPreservingPut);
         success.deletedRanges.forEach(this::addDeletedRange);
         failure.deletedRanges.forEach(this::addDeletedRange);
-        addOpenEndedDelete(success.deletedFrom);
-        addOpenEndedDelete(failure.deletedFrom);
+        addOpenEndedDelete(success.openDeleteStart);
+        addOpenEndedDelete(failure.openDeleteStart);
     }
 
     private void put(byte[] key) throws DuplicateKeyException {
@@ -134,7 +134,7 @@ final class TxnKeyValidator {
         if (key == null) {
             return;
         }
-        if (deletedFrom != null && ORDER.compare(key, deletedFrom) >= 0) {
+        if (openDeleteStart != null && ORDER.compare(key, openDeleteStart) >= 0) {
             throw new DuplicateKeyException();
         }
         if (maxPreservingPut == null || ORDER.compare(key, maxPreservingPut) > 0) {
@@ -146,8 +146,8 @@ final class TxnKeyValidator {
     ///
     /// @param key the start key of the deletion, or null for none
     private void addOpenEndedDelete(byte @Nullable [] key) {
-        if (key != null && (deletedFrom == null || ORDER.compare(key, deletedFrom) < 0)) {
-            deletedFrom = key;
+        if (key != null && (openDeleteStart == null || ORDER.compare(key, openDeleteStart) < 0)) {
+            openDeleteStart = key;
         }
     }
 

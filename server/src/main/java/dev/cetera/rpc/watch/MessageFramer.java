@@ -73,7 +73,7 @@ public final class MessageFramer extends OutputStream {
     @Override
     public void write(byte[] source, int offset, int length) {
         if (length >= Events.SHARED_BYTES && length == source.length) {
-            share(source);
+            addSharedArray(source);
             return;
         }
         ensureCapacity(length);
@@ -81,7 +81,7 @@ public final class MessageFramer extends OutputStream {
         filledBytes += length;
     }
 
-    private void share(byte[] array) {
+    private void addSharedArray(byte[] array) {
         if (leadingArrays.isEmpty()) {
             leadingArrays = new ArrayList<>();
         }

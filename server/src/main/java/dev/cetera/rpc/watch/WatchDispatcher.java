@@ -207,7 +207,7 @@ public final class WatchDispatcher {
     }
 
     byte[] header(long revision) {
-        return headers.at(revision);
+        return headers.atRevision(revision);
     }
 
     void unregister(WatchCall call) {

@@ -14,7 +14,7 @@ final class WatchHeaders {
         this.context = context;
     }
 
-    byte[] at(long headerRevision) {
+    byte[] atRevision(long headerRevision) {
         long currentTerm = context.term();
         if (headerRevision != revision || currentTerm != term) {
             revision = headerRevision;

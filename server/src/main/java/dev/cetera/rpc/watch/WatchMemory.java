@@ -64,8 +64,8 @@ public final class WatchMemory {
         return false;
     }
 
-    /// Accounts for messages that are passed to a connection; [#sent] must follow.
-    void sending(Frames frames) {
+    /// Accounts for messages that are passed to a connection; [#onSent] must follow.
+    void onSending(Frames frames) {
         long bytes = frames.bytes().length;
         for (var array : frames.leadingArrays()) {
             bytes += referenceCounts.merge(array, 1, Integer::sum) == 1 ? HeapSize.ofArray(array.length) : 0;
@@ -73,7 +73,7 @@ public final class WatchMemory {
         eventBytes.addAndGet(bytes);
     }
 
-    void sent(Frames frames) {
+    void onSent(Frames frames) {
         long bytes = frames.bytes().length;
         for (var array : frames.leadingArrays()) {
             var remainingReferences =

@@ -30,12 +30,12 @@ final class WatchMessage {
 
     private final Response response;
     /// The size of the events in the later parts.
-    private final long laterBytes;
+    private final long laterPartsBytes;
 
-    private WatchMessage(byte[] head, Response response, long laterBytes) {
+    private WatchMessage(byte[] head, Response response, long laterPartsBytes) {
         this.head = head;
         this.response = response;
-        this.laterBytes = laterBytes;
+        this.laterPartsBytes = laterPartsBytes;
     }
 
     /// Creates one part of a message; see [dev.cetera.watch.WatchSink#sendPart].
@@ -58,7 +58,7 @@ final class WatchMessage {
     }
 
     boolean isLast() {
-        return laterBytes == 0;
+        return laterPartsBytes == 0;
     }
 
     boolean isWhole() {
@@ -67,7 +67,7 @@ final class WatchMessage {
 
     /// Returns the size of this part and the later ones.
     int remainingSize() {
-        return Math.toIntExact(size() + laterBytes);
+        return Math.toIntExact(size() + laterPartsBytes);
     }
 
     Response response() {

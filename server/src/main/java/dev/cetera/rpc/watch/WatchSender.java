@@ -263,12 +263,12 @@ sealed interface WatchSender {
                 var frames = batch.take();
                 var batchTiming = timing;
                 timing = null;
-                memory.sending(frames);
+                memory.onSending(frames);
                 directConnection.sendFrames(streamId, frames, () -> {
                     if (batchTiming != null) {
                         batchTiming.recordWritten();
                     }
-                    memory.sent(frames);
+                    memory.onSent(frames);
                     stalledTicks.set(0);
                     onWritten(length);
                 });

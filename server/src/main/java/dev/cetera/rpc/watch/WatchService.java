@@ -19,7 +19,7 @@ import java.util.List;
 /// encoded. Immutable.
 public final class WatchService {
     private static final MethodDescriptor<InputStream, WatchMessage> WATCH = WatchGrpc.getWatchMethod().toBuilder(
-                    RequestParser.BYTES, new WatchMessageMarshaller())
+                    RequestParser.MARSHALLER, new WatchMessageMarshaller())
             .build();
 
     private final WatchDispatcher dispatcher;

@@ -184,7 +184,7 @@ final class RequestReaderTest {
     }
 
     @Test
-    void depthIsBounded() {
+    void deeplyNestedTxnIsRejected() {
         var txn = "{\"success\":[{\"request_txn\":";
         assertThat(errorMessage(txn.repeat(60) + "{}" + "}]}".repeat(60), TxnRequest.getDefaultInstance()))
                 .isEqualTo("exceeded max depth");

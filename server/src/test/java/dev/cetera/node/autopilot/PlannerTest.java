@@ -117,7 +117,7 @@ class PlannerTest {
     }
 
     @Test
-    void aCandidateMustRespondAtItsUrl() {
+    void candidateIsNotAddedUntilItsPeerUrlResponds() {
         candidates.add(new Candidate(40, "m4", List.of(url(4)), false, true, true));
 
         assertThat(plan().step()).isNull();

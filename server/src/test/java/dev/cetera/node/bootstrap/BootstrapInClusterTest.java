@@ -331,7 +331,7 @@ class BootstrapInClusterTest {
             survivor.kill();
             cluster.member("d").paused = true;
             cluster.reportsVersion = _ -> {
-                cluster.time.skip(6_000);
+                cluster.time.advanceWithoutTick(6_000);
                 return false;
             };
 

@@ -106,7 +106,7 @@ class ApplyBackpressureTest {
         var leader = cluster.leader();
         leader.engine().machine().onSpill(_ -> {
             leader.engine().timers().sweep();
-            cluster.time.skip(seconds * 1_000L);
+            cluster.time.advanceWithoutTick(seconds * 1_000L);
             leader.engine().timers().sweep();
         });
         leader.propose(delete("0", "a"));

@@ -199,7 +199,7 @@ class CatchUpTest {
     }
 
     @Test
-    void fewAppendsFromTheWalAreInFlightAndLostOnesAreRepeated() throws Exception {
+    void inFlightWalAppendsAreLimitedAndResentIfLost() throws Exception {
         var lagging = stoppedDuringWrites(LARGE_WAL_BYTES);
         lagging.start();
         var droppedIndexes = new ArrayList<Long>();

@@ -100,7 +100,7 @@ class DivergenceTest {
     }
 
     @Test
-    void anIdleClusterIsComparedOnce() throws Exception {
+    void divergenceCheckRunsOnlyOnceWhileIdle() throws Exception {
         try (var cluster = startCluster()) {
             cluster.advanceTime(2 * DETECTION_MILLIS);
             int requests = cluster.progressRequests;

@@ -293,7 +293,7 @@ public final class InMemoryCluster implements AutoCloseable {
         }
 
         /// Time that no member notices until its next tick.
-        public void skip(long millis) {
+        public void advanceWithoutTick(long millis) {
             nanos += millis * 1_000_000;
         }
     }
@@ -636,7 +636,7 @@ public final class InMemoryCluster implements AutoCloseable {
         private <T> CompletableFuture<T> afterCatchUp(TestMember testMember, Consumer<Callback<T>> handler) {
             var future = new CompletableFuture<T>();
             var responseCallback = FutureCallback.of(future::complete, future);
-            testMember.engine().tasks().caughtUp(FutureCallback.of(_ -> handler.accept(responseCallback), future));
+            testMember.engine().tasks().awaitApplied(FutureCallback.of(_ -> handler.accept(responseCallback), future));
             return future;
         }
 

@@ -58,7 +58,7 @@ class MisplacedMemberTest {
 
     @ParameterizedTest
     @EnumSource
-    void aMemberAtAnotherPeerUrlWarns(Clustering.Restart restart) throws Exception {
+    void changedPeerUrlLogsMemberUpdateWarning(Clustering.Restart restart) throws Exception {
         try (var cluster = InMemoryCluster.started("a");
                 var log = new LogLines("etcdserver")) {
             var member = cluster.member("a");

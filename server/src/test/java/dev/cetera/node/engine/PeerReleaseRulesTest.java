@@ -41,13 +41,13 @@ class PeerReleaseRulesTest {
     private static void reportAsEtcd(InMemoryCluster cluster, TestMember member, String release) throws Exception {
         cluster.reportsOwnVersions = true;
         cluster.releaseOverrides.put(member.id(), release);
-        cluster.time.skip(1);
+        cluster.time.advanceWithoutTick(1);
         cluster.heal();
     }
 
     @ParameterizedTest(name = "cluster {0} with etcd {1}")
     @CsvSource({"3.3, 3.3.27, 1, false", "3.3, 3.5.37, 0, true", "3.4, 3.4.23, 1, true", "3.4, 3.4.45, 0, false"})
-    void anEntryHasTheEffectThatItHasAtTheEtcdMember(
+    void entryIsAppliedByRulesOfEtcdPeersRelease(
             String version, String etcdRelease, int expectedPermissions, boolean dropped) throws Exception {
         try (var cluster = InMemoryCluster.startedAt(version, List.of("a", "b", "c"))) {
             var goMember = cluster.leader();

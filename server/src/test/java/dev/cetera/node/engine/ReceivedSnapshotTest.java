@@ -27,14 +27,14 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ReceivedSnapshotTest {
-    private final Scenario scene;
+    private final Scenario scenario;
     private final FakeDisk disk;
     private final ScriptedFollower member;
 
     ReceivedSnapshotTest() throws Exception {
-        scene = Scenario.of(FormerRole.FOLLOWER);
-        disk = scene.disk().kill();
-        member = new ScriptedFollower(scene, disk);
+        scenario = Scenario.of(FormerRole.FOLLOWER);
+        disk = scenario.disk().kill();
+        member = new ScriptedFollower(scenario, disk);
         member.runUntilIdle();
     }
 
@@ -62,7 +62,7 @@ class ReceivedSnapshotTest {
     }
 
     private void assertInstalled() throws IOException {
-        assertThat(member.engine.state().appliedIndex()).isGreaterThanOrEqualTo(scene.index());
+        assertThat(member.engine.state().appliedIndex()).isGreaterThanOrEqualTo(scenario.index());
         assertThat(member.get("key59")).isEqualTo("value59");
         assertThat(member.fatalErrors).isEmpty();
     }
@@ -71,14 +71,15 @@ class ReceivedSnapshotTest {
 
     @Test
     void corruptDatabaseIsRejectedAndMemberKeepsRunning() throws Exception {
-        var intact = scene.database();
+        var intact = scenario.database();
         var flipped = intact.clone();
         for (int offset = 8192; offset < flipped.length; offset += 512) {
             flipped[offset] ^= 1;
         }
         for (var invalid : List.of(
                 new byte[0], new byte[100], new byte[100_000], Arrays.copyOf(intact, intact.length - 4096), flipped)) {
-            assertThatThrownBy(() -> member.receive(scene.message(), invalid)).isInstanceOf(IOException.class);
+            assertThatThrownBy(() -> member.receive(scenario.message(), invalid))
+                    .isInstanceOf(IOException.class);
             assertThat(receivedFiles()).isEmpty();
         }
         member.receive();
@@ -88,16 +89,16 @@ class ReceivedSnapshotTest {
 
     @Test
     void databaseBelowSnapshotIndexIsRejected() throws Exception {
-        long laterIndex = scene.index() + 1_000;
-        assertThatThrownBy(() -> member.receive(withIndex(scene.message(), laterIndex), scene.database()))
+        long laterIndex = scenario.index() + 1_000;
+        assertThatThrownBy(() -> member.receive(withIndex(scenario.message(), laterIndex), scenario.database()))
                 .hasMessageContaining("below the snapshot index " + laterIndex);
         assertThat(receivedFiles()).isEmpty();
     }
 
     @Test
     void snapshotWithMalformedV2StoreIsRejected() throws Exception {
-        var invalidSnapshot = new Snapshot(scene.message().snapshot().meta(), "{\"Root\":7}".getBytes(UTF_8));
-        assertThatThrownBy(() -> member.receive(withSnapshot(scene.message(), invalidSnapshot), scene.database()))
+        var invalidSnapshot = new Snapshot(scenario.message().snapshot().meta(), "{\"Root\":7}".getBytes(UTF_8));
+        assertThatThrownBy(() -> member.receive(withSnapshot(scenario.message(), invalidSnapshot), scenario.database()))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("v2 store");
         assertThat(receivedFiles()).isEmpty();
@@ -107,19 +108,19 @@ class ReceivedSnapshotTest {
     void snapshotAddressedToAnotherMemberIsRejected() {
         var misaddressed = new InstallSnapshot(
                 77,
-                scene.message().from(),
-                scene.message().term(),
-                scene.message().snapshot());
+                scenario.message().from(),
+                scenario.message().term(),
+                scenario.message().snapshot());
         assertThatThrownBy(() -> member.engine.receiver().receiveSnapshot(misaddressed))
                 .isInstanceOf(IOException.class);
     }
 
     @Test
     void concurrentSnapshotReceivesAreLimitedAndAbortFreesSlot() throws Exception {
-        var first = member.engine.receiver().receiveSnapshot(scene.message());
-        var second = member.engine.receiver().receiveSnapshot(scene.message());
+        var first = member.engine.receiver().receiveSnapshot(scenario.message());
+        var second = member.engine.receiver().receiveSnapshot(scenario.message());
         assertThat(receivedFiles()).hasSize(2);
-        assertThatThrownBy(() -> member.engine.receiver().receiveSnapshot(scene.message()))
+        assertThatThrownBy(() -> member.engine.receiver().receiveSnapshot(scenario.message()))
                 .hasMessage("too many database snapshots at once");
         first.close();
         first.close();
@@ -133,7 +134,7 @@ class ReceivedSnapshotTest {
     /// Raft accepts both, and only the newer one is installed.
     @Test
     void twoSnapshotsInOneRaftBatchLeaveNoDatabaseFiles() throws Exception {
-        member.receive(withIndex(scene.message(), scene.index() - 1), scene.database());
+        member.receive(withIndex(scenario.message(), scenario.index() - 1), scenario.database());
         member.receive();
         member.runUntilIdle();
         assertInstalled();
@@ -148,7 +149,7 @@ class ReceivedSnapshotTest {
                 long start = disk.operations();
                 disk.failAt(start + operation, fault);
                 try {
-                    member.receive(withIndex(scene.message(), 1), scene.database());
+                    member.receive(withIndex(scenario.message(), 1), scenario.database());
                     break;
                 } catch (IOException expected) {
                     failures++;
@@ -175,7 +176,7 @@ class ReceivedSnapshotTest {
         member.runUntilIdle();
         assertInstalled();
         for (long indexOffset = 0; indexOffset < 3; indexOffset++) {
-            member.receive(withIndex(scene.message(), scene.index() - indexOffset), scene.database());
+            member.receive(withIndex(scenario.message(), scenario.index() - indexOffset), scenario.database());
             assertThat(receivedFiles()).hasSize(1);
             member.runUntilIdle();
             assertThat(receivedFiles()).isEmpty();
@@ -185,10 +186,10 @@ class ReceivedSnapshotTest {
 
     @Test
     void concurrentIdenticalSnapshotsShareOneDatabaseFile() throws Exception {
-        var first = member.engine.receiver().receiveSnapshot(scene.message());
-        var second = member.engine.receiver().receiveSnapshot(scene.message());
+        var first = member.engine.receiver().receiveSnapshot(scenario.message());
+        var second = member.engine.receiver().receiveSnapshot(scenario.message());
         for (var sink : List.of(first, second)) {
-            sink.write(java.nio.ByteBuffer.wrap(scene.database()));
+            sink.write(java.nio.ByteBuffer.wrap(scenario.database()));
         }
         first.finish();
         first.close();
@@ -219,7 +220,7 @@ class ReceivedSnapshotTest {
 
     @Test
     void newerSnapshotIsInstalledAfterPendingOne() throws Exception {
-        member.receive(withIndex(scene.message(), scene.index() - 1), scene.database());
+        member.receive(withIndex(scenario.message(), scenario.index() - 1), scenario.database());
         drain(Stage.RAFT);
         member.receive();
         drain(Stage.RAFT);
@@ -227,7 +228,7 @@ class ReceivedSnapshotTest {
         assertThat(receivedFiles()).hasSize(2);
         member.runUntilIdle();
         assertInstalled();
-        assertThat(member.engine.state().appliedIndex()).isEqualTo(scene.index());
+        assertThat(member.engine.state().appliedIndex()).isEqualTo(scenario.index());
         assertThat(receivedFiles()).isEmpty();
     }
 
@@ -272,7 +273,7 @@ class ReceivedSnapshotTest {
         member.receive();
         member.runUntilIdle();
         assertThat(backend.pendingChanges()).isZero();
-        assertThat(backend.committedIndex()).isGreaterThanOrEqualTo(scene.index());
+        assertThat(backend.committedIndex()).isGreaterThanOrEqualTo(scenario.index());
     }
 
     @Test
@@ -283,7 +284,7 @@ class ReceivedSnapshotTest {
             drain(Stage.WAL);
             drain(Stage.APPLY);
         }
-        assertThat(member.engine.state().appliedIndex()).isLessThan(scene.index());
+        assertThat(member.engine.state().appliedIndex()).isLessThan(scenario.index());
         member.receive();
         drain(Stage.RAFT);
         drain(Stage.WAL);
@@ -301,7 +302,7 @@ class ReceivedSnapshotTest {
         assertThat(member.get("after3")).isEqualTo("value");
         member.engine.timers().purge();
         member.runUntilIdle();
-        try (var restarted = new ScriptedFollower(scene, disk.kill())) {
+        try (var restarted = new ScriptedFollower(scenario, disk.kill())) {
             restarted.runUntilIdle();
             assertThat(restarted.get("after3")).isEqualTo("value");
         }
@@ -338,7 +339,7 @@ class ReceivedSnapshotTest {
         member.runUntilIdle();
         assertThat(member.membershipUpdates).hasSizeGreaterThan(updatesBefore);
         assertThat(member.membershipUpdates.getLast())
-                .isEqualTo(scene.leader().state().membership());
+                .isEqualTo(scenario.leader().state().membership());
     }
 
     // Cluster version and authentication
@@ -346,12 +347,12 @@ class ReceivedSnapshotTest {
     @Test
     void snapshotWithUnsupportedClusterVersionIsFatal() throws Exception {
         var v2Store = new V2Store();
-        v2Store.recover(scene.message().snapshot().data());
+        v2Store.recover(scenario.message().snapshot().data());
         var members = new Members(v2Store);
         members.load();
         members.apply(Members.setVersion(1, new Version(3, 9, 0)));
-        var newer = new Snapshot(scene.message().snapshot().meta(), v2Store.save());
-        member.receive(withSnapshot(scene.message(), newer), scene.database());
+        var newer = new Snapshot(scenario.message().snapshot().meta(), v2Store.save());
+        member.receive(withSnapshot(scenario.message(), newer), scenario.database());
         assertThatThrownBy(member::runUntilIdle)
                 .isInstanceOf(IncompatibleVersionException.class)
                 .hasMessageContaining("cluster cannot be downgraded");
@@ -361,13 +362,13 @@ class ReceivedSnapshotTest {
     void installRestoresAuthEnabledFromDatabase() throws Exception {
         var scratchDisk = new FakeDisk(1);
         var path = Path.of("/x/db");
-        scratchDisk.put(path, scene.database());
+        scratchDisk.put(path, scenario.database());
         try (var backend = Backend.open(scratchDisk, path)) {
             backend.put(Bucket.AUTH, "authEnabled".getBytes(US_ASCII), new byte[] {1});
             backend.consistentIndex(backend.consistentIndex());
             backend.commit();
         }
-        member.receive(scene.message(), scratchDisk.bytes(path));
+        member.receive(scenario.message(), scratchDisk.bytes(path));
         member.runUntilIdle();
         assertThat(member.engine.machine().authStore().current().isEnabled()).isTrue();
     }

@@ -569,7 +569,7 @@ class ReleaseChangeTest {
     }
 
     @Test
-    void aRequestedDowngradeCompletesAnEnabledOne() throws Exception {
+    void releaseChangeCompletesEnabledEtcdDowngrade() throws Exception {
         try (var cluster = started("3.7", THREE_MEMBERS)) {
             downgrade(cluster, DowngradeAction.ENABLE, "3.6");
             var request = request(cluster, "3.6").setDowngrade(true);

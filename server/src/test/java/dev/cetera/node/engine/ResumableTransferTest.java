@@ -33,10 +33,10 @@ class ResumableTransferTest {
             .state()
             .withStore(StoreLimits.DEFAULTS.withIndex(new IndexLimits(4, 2000, 256, 1 << 16, 1000, 8))));
 
-    private final Scenario scene = Scenario.of(FormerRole.FOLLOWER, SMALL_MEMTABLES);
-    private final TransferManifest manifest = scene.manifest();
-    private final int databaseBytes = scene.database().length;
-    private final FakeDisk disk = scene.disk().kill();
+    private final Scenario scenario = Scenario.of(FormerRole.FOLLOWER, SMALL_MEMTABLES);
+    private final TransferManifest manifest = scenario.manifest();
+    private final int databaseBytes = scenario.database().length;
+    private final FakeDisk disk = scenario.disk().kill();
     private final ScriptedFollower member = start(disk);
 
     ResumableTransferTest() throws Exception {
@@ -44,7 +44,7 @@ class ResumableTransferTest {
     }
 
     private ScriptedFollower start(FakeDisk targetDisk) throws Exception {
-        var started = new ScriptedFollower(scene, targetDisk);
+        var started = new ScriptedFollower(scenario, targetDisk);
         started.runUntilIdle();
         return started;
     }
@@ -56,7 +56,7 @@ class ResumableTransferTest {
     /// Sends from the receiver's offset up to `end`, and finishes the transfer if that is all.
     private void send(ScriptedFollower receiver, byte[] parts, int end) throws IOException {
         int offset = offset(receiver);
-        try (var sink = receiver.engine.receiver().resumeSnapshot(scene.message(), manifest, offset)) {
+        try (var sink = receiver.engine.receiver().resumeSnapshot(scenario.message(), manifest, offset)) {
             sink.write(ByteBuffer.wrap(parts, offset, end - offset));
             if (end == parts.length) {
                 sink.finish();
@@ -65,7 +65,7 @@ class ResumableTransferTest {
     }
 
     private void sendAll(ScriptedFollower receiver) throws Exception {
-        send(receiver, scene.parts(), scene.parts().length);
+        send(receiver, scenario.parts(), scenario.parts().length);
         receiver.runUntilIdle();
     }
 
@@ -73,7 +73,7 @@ class ResumableTransferTest {
         var runs = new ArrayList<ByteBuffer>();
         int position = databaseBytes;
         for (long size : manifest.sizes().subList(1, manifest.sizes().size())) {
-            runs.add(ByteBuffer.wrap(scene.parts(), position, (int) size));
+            runs.add(ByteBuffer.wrap(scenario.parts(), position, (int) size));
             position += (int) size;
         }
         return runs;
@@ -94,7 +94,7 @@ class ResumableTransferTest {
 
     private void assertInstalled(ScriptedFollower receiver) throws IOException {
         assertThat(receiver.fatalErrors).isEmpty();
-        assertThat(receiver.engine.state().appliedIndex()).isEqualTo(scene.index());
+        assertThat(receiver.engine.state().appliedIndex()).isEqualTo(scenario.index());
         for (int i = 0; i < 60; i++) {
             assertThat(receiver.get("key" + i)).isEqualTo("value" + i);
         }
@@ -118,7 +118,7 @@ class ResumableTransferTest {
         sendAll(member);
         int resumedCount = 0;
         for (long operation = 1; operation <= disk.operations() - operationsBefore; operation++) {
-            var failingDisk = scene.disk().kill();
+            var failingDisk = scenario.disk().kill();
             var first = start(failingDisk);
             failingDisk.failAt(failingDisk.operations() + operation, fault);
             try {
@@ -147,7 +147,7 @@ class ResumableTransferTest {
 
     @Test
     void aDamagedIndexIsRebuilt() throws Exception {
-        var parts = scene.parts().clone();
+        var parts = scenario.parts().clone();
         parts[databaseBytes + 10] ^= 1;
         send(member, parts, parts.length);
         member.runUntilIdle();
@@ -158,7 +158,7 @@ class ResumableTransferTest {
 
     @Test
     void aDamagedValueIsRejected() throws Exception {
-        var parts = new String(scene.parts(), StandardCharsets.ISO_8859_1)
+        var parts = new String(scenario.parts(), StandardCharsets.ISO_8859_1)
                 .replace("value17", "value71")
                 .getBytes(StandardCharsets.ISO_8859_1);
         assertThatThrownBy(() -> send(member, parts, parts.length))
@@ -169,23 +169,23 @@ class ResumableTransferTest {
 
     @Test
     void aDatabaseWithoutChecksumsIsRejected() {
-        var parts = scene.parts().clone();
-        System.arraycopy(scene.database(), 0, parts, 0, databaseBytes);
+        var parts = scenario.parts().clone();
+        System.arraycopy(scenario.database(), 0, parts, 0, databaseBytes);
         assertThatThrownBy(() -> send(member, parts, parts.length)).hasMessageContaining("no checksums");
     }
 
     @Test
-    void surplusBytesAndAGapAreRejected() throws Exception {
-        var longer = Arrays.copyOf(scene.parts(), scene.parts().length + 1);
+    void excessBytesAndResumeBeyondStoredOffsetAreRejected() throws Exception {
+        var longer = Arrays.copyOf(scenario.parts(), scenario.parts().length + 1);
         assertThatThrownBy(() -> send(member, longer, longer.length)).hasMessageContaining("longer than");
-        assertThatThrownBy(() -> member.engine.receiver().resumeSnapshot(scene.message(), manifest, 4096))
+        assertThatThrownBy(() -> member.engine.receiver().resumeSnapshot(scenario.message(), manifest, 4096))
                 .hasMessageContaining("only 0 are stored");
         assertThat(leftovers(disk)).isEmpty();
     }
 
     @Test
     void theIndexOfAnIgnoredSnapshotIsDeleted() throws Exception {
-        send(member, scene.parts(), scene.parts().length);
+        send(member, scenario.parts(), scenario.parts().length);
         sendAll(member);
         assertInstalled(member);
         member.engine.timers().commit();
@@ -195,9 +195,9 @@ class ResumableTransferTest {
 
     @Test
     void anOpenTransferReportsItsProgressAndExcludesASecondConnection() throws Exception {
-        try (var sink = member.engine.receiver().resumeSnapshot(scene.message(), manifest, 0)) {
-            sink.write(ByteBuffer.wrap(scene.parts(), 0, 100));
-            sink.write(ByteBuffer.wrap(scene.parts(), 100, 100));
+        try (var sink = member.engine.receiver().resumeSnapshot(scenario.message(), manifest, 0)) {
+            sink.write(ByteBuffer.wrap(scenario.parts(), 0, 100));
+            sink.write(ByteBuffer.wrap(scenario.parts(), 100, 100));
             assertThat(member.engine.environment().catchUp().current())
                     .isEqualTo(new State(Phase.TRANSFER, 100.0 / manifest.totalBytes(), -1));
             assertThatThrownBy(() -> offset(member)).hasMessageContaining("still open");
@@ -214,7 +214,7 @@ class ResumableTransferTest {
 
     @Test
     void anInterruptedTransferExpiresAfterFiveMinutes() throws Exception {
-        send(member, scene.parts(), databaseBytes + 1);
+        send(member, scenario.parts(), databaseBytes + 1);
         for (long millis : List.of(0L, 299_000L, 1000L)) {
             assertThat(offset(member)).isEqualTo(databaseBytes);
             member.time.advance(millis);
@@ -226,7 +226,7 @@ class ResumableTransferTest {
 
     @Test
     void anotherTransferDeletesAnInterruptedOne() throws Exception {
-        send(member, scene.parts(), databaseBytes);
+        send(member, scenario.parts(), databaseBytes);
         member.receive();
         member.runUntilIdle();
         assertInstalled(member);

@@ -50,7 +50,7 @@ class ClusterIdentityTest {
                 .addAllTokenHashes(clusterToken);
         if (reportsHistory) {
             report.addAllHistory(ClusterHistory.ofInitialCluster(expand(formerMembers))
-                    .with(members)
+                    .withMembers(members)
                     .members());
         }
         var cluster =
@@ -127,7 +127,7 @@ class ClusterIdentityTest {
     }
 
     @Test
-    void memberAddNeedsNeitherTheTokenNorTheNames() throws Exception {
+    void addedMemberMatchesClusterDespiteOtherTokenAndNames() throws Exception {
         mayBootstrap = false;
         token = tokenHashes("test");
         clusterToken = tokenHashes("production");

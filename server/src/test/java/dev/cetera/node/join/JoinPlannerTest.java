@@ -94,7 +94,7 @@ class JoinPlannerTest {
     }
 
     @Test
-    void aMemberStartsOnlyUnderItsOwnIdIfAutopilotRuns() throws Exception {
+    void autopilotJoinerStartsOnlyOnceItsOwnIdIsAdded() throws Exception {
         var memberB = member(2, "b", true);
         assertThat(decide(emptyReport("a"), runningContact("b", true, member(1, "a", false), memberB)))
                 .isInstanceOf(JoinPlanner.SendJoinRequest.class);

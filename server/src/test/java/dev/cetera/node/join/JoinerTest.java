@@ -198,7 +198,7 @@ class JoinerTest {
     }
 
     @Test
-    void aJoinContinuesFromTheFileOfABuildWithoutAHistory() throws Exception {
+    void joinResumesFromAutopilotFileWithoutClusterHistory() throws Exception {
         disk.createDirectories(config.memberDir());
         try (var file = disk.open(config.memberDir().resolve("autopilot"), OpenMode.CREATE)) {
             var json = "{\"joinID\":\"2b\",\"damage\":\"\",\"knownPeerURLs\":[\"http://a:1\"],\"members\":[]}\n";

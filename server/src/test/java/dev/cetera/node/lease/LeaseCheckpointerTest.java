@@ -33,7 +33,7 @@ class LeaseCheckpointerTest {
 
     /// Afterwards about 600 seconds remain.
     private static void advanceOneInterval(InMemoryCluster cluster) throws Exception {
-        cluster.time.skip(400_000);
+        cluster.time.advanceWithoutTick(400_000);
         cluster.advanceTime(1_000);
     }
 
@@ -77,7 +77,8 @@ class LeaseCheckpointerTest {
 
     @ParameterizedTest
     @CsvSource({"3.4, true, 600", "3.6, true, 600", "3.6, false, 1000", "3.3, true, 1000"})
-    void aNewLeaderStartsFromTheCheckpoint(String release, boolean gateEnabled, long expected) throws Exception {
+    void newLeaderRestoresRemainingTtlFromCheckpoint(String release, boolean gateEnabled, long expected)
+            throws Exception {
         try (var cluster = clusterWithLease(release, THREE_MEMBERS, "LeaseCheckpoint=" + gateEnabled)) {
             advanceOneInterval(cluster);
             assertThat(remainingTtlAfterFailover(cluster)).isCloseTo(expected, within(10L));
@@ -102,7 +103,7 @@ class LeaseCheckpointerTest {
     @Test
     void aRenewalWaitsUntilACheckpointInFlightIsCleared() throws Exception {
         try (var cluster = clusterWithLease("3.6", List.of("a"), CHECKPOINTS_ON)) {
-            cluster.time.skip(400_000);
+            cluster.time.advanceWithoutTick(400_000);
             cluster.leader().engine().timers().sweep();
             var renewal = renew(cluster);
             assertThat(renewal.isPending()).isTrue();

@@ -274,7 +274,7 @@ class LeaseRouterTest {
             oldLeader.stalledStages.add(Engine.Stage.WAL);
             oldLeader.stalledStages.add(Engine.Stage.APPLY);
             cluster.partition(oldLeader);
-            cluster.time.skip(11_000);
+            cluster.time.advanceWithoutTick(11_000);
             var renewal = renew(oldLeader);
             assertThat(renewal.isPending()).isTrue();
             oldLeader.stalledStages.clear();
@@ -386,7 +386,7 @@ class LeaseRouterTest {
             assertThat(member.engine.state().status().commit())
                     .isGreaterThan(member.engine.state().appliedIndex());
             var peerWait = new RecordingCallback<Long>();
-            member.engine.tasks().caughtUp(peerWait);
+            member.engine.tasks().awaitApplied(peerWait);
             member.runUntilIdle();
             assertThat(peerWait.values).hasSize(1);
         }

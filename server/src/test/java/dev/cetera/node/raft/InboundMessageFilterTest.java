@@ -150,7 +150,7 @@ class InboundMessageFilterTest {
                     .as("for another")
                     .isFalse();
         }
-        assertThat(inboundFilter.rejected()).isEqualTo(6L * InboundMessageFilter.MAX_OTHER_MESSAGES);
+        assertThat(inboundFilter.recordInvalid()).isEqualTo(6L * InboundMessageFilter.MAX_OTHER_MESSAGES);
         assertThat(inboundFilter.admit(heartbeat(2))).isTrue();
     }
 

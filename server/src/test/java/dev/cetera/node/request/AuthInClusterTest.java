@@ -226,7 +226,7 @@ class AuthInClusterTest {
     }
 
     @Test
-    void aMemberThatLagsDoesNotDenyWhatWasGranted() throws Exception {
+    void laggingMemberHonorsNewlyGrantedPermission() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             enableAuth(cluster);
             var root = nodeOf(cluster.leader()).asCaller(new Caller.User("root"));

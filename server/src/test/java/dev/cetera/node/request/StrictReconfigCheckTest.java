@@ -83,7 +83,7 @@ final class StrictReconfigCheckTest {
 
     @ParameterizedTest
     @CsvSource({"S, ok", "SS, ok", "Sd, unhealthy", "SSd, unhealthy", "SSSd, ok", "SSSSd, ok", "SSSdd, unhealthy"})
-    void laterReleasesAddWithAQuorumOfTheEnlargedCluster(String cluster, String expected) {
+    void addNeedsOnlyQuorumOfEnlargedClusterAtLaterReleases(String cluster, String expected) {
         assertThat(checkFor(cluster).checkAdd(NEW_MEMBER, Releases.NEWEST)).isEqualTo(parseRefusal(expected));
     }
 

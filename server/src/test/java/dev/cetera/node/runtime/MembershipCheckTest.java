@@ -65,7 +65,7 @@ class MembershipCheckTest {
     }
 
     @Test
-    void aMemberOfAnotherClusterStopsIfMostPeersServeTheirOwn() throws Exception {
+    void memberStopsIfMostPeersHaveAnotherClusterId() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             // Other members in the flags give another cluster ID.
             var joiner = cluster.add("d", FOUR_MEMBERS);

@@ -25,14 +25,14 @@ class CatchUpProgressTest implements TimeSource {
 
     @Test
     void estimateOfAResumedPhaseUsesOnlyNewProgress() {
-        progress.indexed(0.5);
+        progress.updateIndexing(0.5);
         assertThat(progress.current()).isEqualTo(new State(Phase.INDEX, 0.5, -1));
         seconds = 90;
-        progress.indexed(0.75);
+        progress.updateIndexing(0.75);
         assertThat(progress.current())
                 .extracting(State::description)
                 .isEqualTo("rebuilding the key index: 75% done, about 1m30s left");
-        progress.indexed(1);
+        progress.updateIndexing(1);
         assertThat(progress.current()).isNull();
     }
 

@@ -36,7 +36,7 @@ class PatchReleaseWarningsTest {
     }
 
     @Test
-    void warnsAboutAPatchThatSkipsPermissionsUnderAnAlarm() {
+    void warnsAboutEtcdPatchThatSkipsAuthChecksDuringAlarm() {
         warnings.check(List.of(new Release(1, "3.5.35"), new Release(2, "3.5.36")), new Version(3, 5, 0));
         assertThat(lines)
                 .singleElement()

@@ -183,7 +183,7 @@ final class PeerTransportTest {
     }
 
     @Test
-    void theAnnouncedUrlOfAPeerThatHasMovedIsKnown() {
+    void peerUrlsAnnouncedByDialingPeerAreRecorded() {
         var member1 = member(1);
         var member2 = member(2);
         member2.start(Member.of(1, List.of("http://127.0.0.1:1"), "m1"), member2.asMember());

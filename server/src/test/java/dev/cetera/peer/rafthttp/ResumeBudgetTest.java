@@ -8,7 +8,7 @@ class ResumeBudgetTest {
     private final ResumeBudget budget = new ResumeBudget(100, 0);
 
     @Test
-    void waitsAddUpAndAttemptsWithProgressAreFree() {
+    void budgetIsChargedForWaitsButNotAttemptsWithProgress() {
         budget.begin(0, 0);
         budget.interrupted(5000);
         budget.begin(10, 5060);

@@ -103,7 +103,7 @@ final class StreamedResponseEncoderTest {
             var encoder = new StreamedResponseEncoder(layout, kvs, () -> {});
             var collector = new ChunkCollector();
             while (!collector.complete) {
-                encoder.dependent(1 + random.nextInt(5_000), collector);
+                encoder.nextChunk(1 + random.nextInt(5_000), collector);
             }
 
             assertThat(collector.bytes.toByteArray()).isEqualTo(expected.toByteArray());

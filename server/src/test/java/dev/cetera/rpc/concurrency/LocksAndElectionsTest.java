@@ -199,7 +199,7 @@ final class LocksAndElectionsTest {
     }
 
     @Test
-    void aNegativeLeaseIsWrittenWithItsSign() {
+    void lockKeyOfNegativeLeaseIdHasMinusSign() {
         assertThat(QueueKeys.of(bytes("n"), -255).toStringUtf8()).isEqualTo("n/-ff");
     }
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 final class AuthInterceptorTest {
     private static final MethodDescriptor<InputStream, PutResponse> PUT = KVGrpc.getPutMethod().toBuilder(
-                    RequestParser.BYTES, KVGrpc.getPutMethod().getResponseMarshaller())
+                    RequestParser.MARSHALLER, KVGrpc.getPutMethod().getResponseMarshaller())
             .build();
 
     /// A message that is unreadable once closed, like those of grpc-java.

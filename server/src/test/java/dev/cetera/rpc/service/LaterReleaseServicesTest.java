@@ -90,7 +90,7 @@ class LaterReleaseServicesTest {
     }
 
     @Test
-    void anOldAuthRevisionHasACodeFromRelease34() {
+    void oldAuthRevisionIsInvalidArgumentSince34() {
         var rawStatus = Refusal.OLD_AUTH_REVISION.status();
         assertThat(ReleaseErrors.of(rawStatus, Releases.DEFAULT)).isSameAs(rawStatus);
         var codedStatus = ReleaseErrors.of(rawStatus, Releases.ALL.get(1));
@@ -100,7 +100,7 @@ class LaterReleaseServicesTest {
 
     private String get(String path) throws Exception {
         var response = new CompletableFuture<Response>();
-        OpsRoutes.metrics(server.node, server.metrics, () -> false)
+        OpsRoutes.forMetricsPort(server.node, server.metrics, () -> false)
                 .serve(new Request("GET", path, "", EmptyHttpHeaders.INSTANCE, ByteString.EMPTY), response::complete);
         return response.get(1, TimeUnit.MINUTES).body().toStringUtf8();
     }

@@ -153,7 +153,7 @@ class RangeStreamTest {
 
         @Override
         public MethodDescriptor<InputStream, RangeStream.Chunk> getMethodDescriptor() {
-            return KVGrpc.getRangeStreamMethod().toBuilder(RequestParser.BYTES, RangeStream.Chunk.MARSHALLER)
+            return KVGrpc.getRangeStreamMethod().toBuilder(RequestParser.MARSHALLER, RangeStream.Chunk.MARSHALLER)
                     .build();
         }
     }

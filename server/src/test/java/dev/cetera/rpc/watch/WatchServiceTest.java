@@ -216,7 +216,7 @@ class WatchServiceTest {
     }
 
     @Test
-    void anEmptyRangeIsRefusedWithAReasonFromRelease34() throws Exception {
+    void emptyRangeWatchHasCancelReasonSince34() throws Exception {
         try (var server = WatchTestServer.start()) {
             server.setRelease(new Version(3, 4, 0));
             var client = server.open();
@@ -231,7 +231,7 @@ class WatchServiceTest {
     }
 
     @Test
-    void anEmptyRangeIsRefusedWithoutAReason() throws Exception {
+    void emptyRangeWatchHasNoCancelReasonAt33() throws Exception {
         try (var server = WatchTestServer.start()) {
             var client = server.open();
             var rejection = response(1, -1).setCreated(true).setCanceled(true).build();

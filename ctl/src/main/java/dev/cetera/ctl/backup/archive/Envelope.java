@@ -58,7 +58,7 @@ public record Envelope(
 
     static Envelope parse(LogName name, byte[] headBytes) throws IOException {
         var bytes = ByteBuffer.wrap(headBytes);
-        var fields = SegmentHeader.section(bytes, FIELDS_OFFSET, FIELD_BYTES);
+        var fields = SegmentHeader.readSection(bytes, FIELDS_OFFSET, FIELD_BYTES);
         if (headBytes.length < BYTES
                 || !bytes.slice(0, FIELDS_OFFSET).equals(SegmentHeader.version(FORMAT))
                 || fields == null

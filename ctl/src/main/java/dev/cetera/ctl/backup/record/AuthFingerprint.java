@@ -40,7 +40,7 @@ final class AuthFingerprint {
     static final long UNKNOWN = -1;
 
     /// The fingerprint of a cluster that never had a user or role, by either method.
-    private static final long UNUSED = 0;
+    private static final long NO_USERS_OR_ROLES = 0;
 
     private static final Duration INTERVAL = Duration.ofSeconds(5);
 
@@ -83,7 +83,7 @@ final class AuthFingerprint {
 
     /// Enabling auth does not raise the auth revision.
     private static long of(long revision, boolean enabled) {
-        return revision <= 1 && !enabled ? UNUSED : 2 * revision + (enabled ? 1 : 0);
+        return revision <= 1 && !enabled ? NO_USERS_OR_ROLES : 2 * revision + (enabled ? 1 : 0);
     }
 
     /// Returns the result of the last poll, and polls first if that is due.
@@ -142,7 +142,7 @@ final class AuthFingerprint {
         var users = call(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance());
         var roles = call(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance());
         if (users.getUsersCount() + roles.getRolesCount() == 0) {
-            return UNUSED;
+            return NO_USERS_OR_ROLES;
         }
         var digest = SnapshotFile.sha256();
         add(digest, users.toBuilder().clearHeader());

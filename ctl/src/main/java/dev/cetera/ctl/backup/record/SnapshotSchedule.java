@@ -8,15 +8,15 @@ import java.util.Optional;
 /// outlives connections, and is used by one thread at a time.
 final class SnapshotSchedule {
     /// The snapshots for auth changes that may follow each other at once.
-    static final int BURST = 8;
+    static final int AUTH_SNAPSHOT_BURST = 8;
 
     /// The sustained number of such snapshots in one snapshot interval.
-    static final int PER_INTERVAL = 4;
+    static final int AUTH_SNAPSHOT_RATE = 4;
 
     private final long intervalMillis;
     private int chain;
     private Optional<Destination.SnapshotInfo> newest = Optional.empty();
-    private double tokens = BURST;
+    private double tokens = AUTH_SNAPSHOT_BURST;
 
     SnapshotSchedule(Duration interval) {
         this.intervalMillis = interval.toMillis();
@@ -55,6 +55,6 @@ final class SnapshotSchedule {
 
     private double tokensAt(long nowMillis) {
         double intervals = (double) Math.abs(nowMillis - newestMillis()) / intervalMillis;
-        return Math.min(BURST, tokens + intervals * PER_INTERVAL);
+        return Math.min(AUTH_SNAPSHOT_BURST, tokens + intervals * AUTH_SNAPSHOT_RATE);
     }
 }

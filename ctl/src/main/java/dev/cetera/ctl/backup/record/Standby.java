@@ -71,7 +71,7 @@ final class Standby {
             for (int index = 0; ; index = (index + 1) % endpoints.size()) {
                 overdueSinceNanos = System.nanoTime();
                 try {
-                    return awaitThrough(endpoints.get(index));
+                    return awaitViaEndpoint(endpoints.get(index));
                 } catch (RpcException e) {
                     var problem = "cannot follow " + endpoints.get(index) + ": " + e.getMessage();
                     if (!reachedCluster && index == endpoints.size() - 1) {
@@ -88,7 +88,7 @@ final class Standby {
         }
     }
 
-    private Optional<Envelope> awaitThrough(String endpoint) throws InterruptedException {
+    private Optional<Envelope> awaitViaEndpoint(String endpoint) throws InterruptedException {
         var target = settings.cluster().withEndpoints(List.of(endpoint));
         try (var member = new MemberConnection(target, settings.timeout())) {
             var auth = new AuthFingerprint(target, member, settings);

@@ -16,7 +16,7 @@ import java.util.Map;
 /// The steps that return a prefix to its past keys. The caller [adds][#addPast] those keys, then [compares][#compare]
 /// them with the cluster once. Keys and steps are kept outside the heap. Confined to one thread.
 public final class RevertPlan implements Closeable {
-    private static final long COMPARED = -1;
+    private static final long SEEN_IN_CLUSTER = -1;
     private static final long LEASE_EXISTS = 1;
     private static final long LEASE_ENDED = 2;
 
@@ -28,7 +28,7 @@ public final class RevertPlan implements Closeable {
     private final LivePrefix cluster;
     private final ScratchFile pastKeys;
 
-    /// For each past key, 1 more than its offset in `pastKeys`, or [#COMPARED].
+    /// For each past key, 1 more than its offset in `pastKeys`, or [#SEEN_IN_CLUSTER].
     private final ScratchTable index;
 
     private final ScratchTable leases;
@@ -63,7 +63,7 @@ public final class RevertPlan implements Closeable {
                         live.getModRevision());
                 return;
             }
-            var _ = index.put(key, COMPARED);
+            var _ = index.put(key, SEEN_IN_CLUSTER);
             var old = KeyValue.parseFrom(pastKeys.get(position - 1));
             if (!Step.isSame(old, live)) {
                 add(Step.Action.CHANGE, old, live.getModRevision());
@@ -71,7 +71,7 @@ public final class RevertPlan implements Closeable {
         });
         pastKeys.forEach(row -> {
             var old = KeyValue.parseFrom(row);
-            if (index.get(old.getKey().toByteArray()) != COMPARED) {
+            if (index.get(old.getKey().toByteArray()) != SEEN_IN_CLUSTER) {
                 add(Step.Action.CREATE, old, 0);
             }
         });

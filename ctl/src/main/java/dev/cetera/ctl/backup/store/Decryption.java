@@ -34,7 +34,7 @@ public final class Decryption {
     ///
     /// @param standardInput read for the name `-`
     /// @throws IllegalArgumentException if one has no X25519 key or another kind of line, which is never quoted
-    public static Decryption with(List<Path> files, InputStream standardInput) throws IOException {
+    public static Decryption ofIdentityFiles(List<Path> files, InputStream standardInput) throws IOException {
         var identities = new ArrayList<String>();
         for (var file : files) {
             if (file.toString().equals("-")) {
@@ -48,9 +48,9 @@ public final class Decryption {
         return new Decryption(List.copyOf(files), identities);
     }
 
-    /// As [#with(List, InputStream)], without standard input.
-    public static Decryption with(List<Path> files) throws IOException {
-        return with(files, InputStream.nullInputStream());
+    /// As [#ofIdentityFiles(List, InputStream)], without standard input.
+    public static Decryption ofIdentityFiles(List<Path> files) throws IOException {
+        return ofIdentityFiles(files, InputStream.nullInputStream());
     }
 
     private static List<String> identities(Path file, InputStream in) throws IOException {

@@ -19,7 +19,7 @@ public final class Encryption {
     /// Returns the encryption to these X25519 public keys.
     ///
     /// @throws IllegalArgumentException if one is invalid
-    public static Encryption to(List<String> recipients) {
+    public static Encryption forRecipients(List<String> recipients) {
         for (var recipient : recipients) {
             if (recipient.toUpperCase(Locale.ROOT).contains(Decryption.IDENTITY_PREFIX)) {
                 throw new IllegalArgumentException("got a private key; give the public key, which starts with age1");

@@ -127,8 +127,8 @@ public final class RoleCommands {
     /// The key range of a permission.
     private record PermissionRange(ByteString key, ByteString end) {
         static PermissionRange of(Session session, List<String> arguments) throws CommandException {
-            boolean prefix = session.flags().is("prefix");
-            boolean fromKey = session.flags().is("from-key");
+            boolean prefix = session.flags().isTrue("prefix");
+            boolean fromKey = session.flags().isTrue("from-key");
             var key = Session.bytes(arguments.getFirst());
             if (key.isEmpty()) {
                 rejectConflictingFlags(prefix && fromKey);

@@ -72,7 +72,7 @@ public final class UserCommands {
         var request = AuthUserAddRequest.newBuilder().setName(name);
         var passwordFlag = session.flags().text("new-user-password");
         int colon = name.indexOf(':');
-        if (session.flags().is("no-password")) {
+        if (session.flags().isTrue("no-password")) {
             // etcd 3.3 ignores the option, and would accept the empty password. Later releases ignore the password.
             request.setPassword(UUID.randomUUID().toString())
                     .setOptions(UserAddOptions.newBuilder().setNoPassword(true));
@@ -89,7 +89,7 @@ public final class UserCommands {
     }
 
     private static String readPassword(Session session, String user) throws CommandException, IOException {
-        return session.flags().is("interactive")
+        return session.flags().isTrue("interactive")
                 ? session.passwords().readNewPassword(user)
                 : session.passwords().readWord();
     }
@@ -107,7 +107,7 @@ public final class UserCommands {
         var name = session.arg(0);
         var request = AuthUserGetRequest.newBuilder().setName(name).build();
         var response = session.callIdempotent(AuthGrpc.getUserGetMethod(), request);
-        if (!session.flags().is("detail")) {
+        if (!session.flags().isTrue("detail")) {
             session.print(AuthPrinter.user(name, response));
             return;
         }

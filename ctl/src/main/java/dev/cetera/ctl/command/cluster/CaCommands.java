@@ -67,11 +67,11 @@ public final class CaCommands {
     private static void rotate(Session session) throws CommandException, IOException {
         session.require(session.args().size() == 1, "ca rotate takes one argument: the file");
         var flags = session.flags();
-        session.require(flags.is("drop") || !flags.is("force"), "--force requires --drop");
-        session.require(!flags.is("drop") || !flags.isSet("validity"), "--validity cannot be used with --drop");
+        session.require(flags.isTrue("drop") || !flags.isTrue("force"), "--force requires --drop");
+        session.require(!flags.isTrue("drop") || !flags.isSet("validity"), "--validity cannot be used with --drop");
         var file = Path.of(session.arg(0));
         var ca = ClusterCaFile.read(file);
-        if (flags.is("drop")) {
+        if (flags.isTrue("drop")) {
             drop(session, file, ca);
             return;
         }
@@ -94,8 +94,8 @@ public final class CaCommands {
         if (!ca.isRotating()) {
             throw new CommandException(ExitCode.ERROR, file + " has no old CAs; run 'ca rotate' without --drop first");
         }
-        if (!session.flags().is("force")) {
-            var obstacles = obstacles(StatusCommand.query(session), ca.activeId());
+        if (!session.flags().isTrue("force")) {
+            var obstacles = dropBlockers(StatusCommand.query(session), ca.activeId());
             if (!obstacles.isEmpty()) {
                 throw new CommandException(
                         ExitCode.ERROR,
@@ -107,15 +107,15 @@ public final class CaCommands {
         session.println("Dropped CA " + ca.retiringId() + " from " + file + ". Copy the file to each member.");
     }
 
-    private static List<String> obstacles(ClusterStatusResponse status, String activeId) {
+    private static List<String> dropBlockers(ClusterStatusResponse status, String activeId) {
         return status.getMembersList().stream()
                 .filter(member -> !member.getClusterCa().getActiveID().equals(activeId))
                 .map(member -> "member " + Long.toHexString(member.getID()) + " (" + GoStrconv.quote(member.getName())
-                        + ") " + obstacle(member))
+                        + ") " + dropBlocker(member))
                 .toList();
     }
 
-    private static String obstacle(MemberStatus member) {
+    private static String dropBlocker(MemberStatus member) {
         if (member.hasClusterCa()) {
             return "uses CA " + GoStrconv.quote(member.getClusterCa().getActiveID());
         }

@@ -68,7 +68,7 @@ final class ChangeReleaseCommand {
         }
         var client = new ReleaseClient(session);
         var plan = plan(client);
-        if (!session.flags().is("dry-run")) {
+        if (!session.flags().isTrue("dry-run")) {
             if (!plan.getComplete()) {
                 execute(client);
             }
@@ -119,7 +119,7 @@ final class ChangeReleaseCommand {
                             ? " and this command has none."
                             : " which must be from that CA and valid for client authentication."));
         }
-        if (session.flags().is("dry-run")) {
+        if (session.flags().isTrue("dry-run")) {
             var next = plan.getStep().isEmpty() ? describeWait(plan) : plan.getStep();
             print(plan.getComplete() ? "Nothing to do." : "Next step: " + next + ". Nothing was changed.");
         }

@@ -54,7 +54,7 @@ public final class CheckCommands {
                                 "perf [options]",
                                 "Measures write throughput and latency for 60 seconds",
                                 CheckCommands::performance,
-                                load("performance check's"),
+                                loadFlag("performance check's"),
                                 prefixFlag("/etcdctl-check-perf/", "performance check's"),
                                 COMPACT,
                                 DEFRAGMENT),
@@ -62,7 +62,7 @@ public final class CheckCommands {
                                         "datascale [options]",
                                         "Measures the memory that a member needs for a given amount of data",
                                         CheckCommands::dataScale,
-                                        load("datascale check's"),
+                                        loadFlag("datascale check's"),
                                         prefixFlag("/etcdctl-check-datascale/", "datascale check's"),
                                         COMPACT,
                                         DEFRAGMENT)
@@ -74,7 +74,7 @@ public final class CheckCommands {
 
     private CheckCommands() {}
 
-    private static Flag load(String checkName) {
+    private static Flag loadFlag(String checkName) {
         return Flag.text(
                 "load", "s", "the " + checkName + " load: s (small), m (medium), l (large) or xl (extra large)");
     }
@@ -83,14 +83,14 @@ public final class CheckCommands {
         return Flag.text("prefix", defaultValue, "prefix of the " + checkName + " keys");
     }
 
-    private static LoadProfile load(Session session) throws CommandException {
+    private static LoadProfile loadFlag(Session session) throws CommandException {
         var name = session.flags().text("load");
         return LoadProfile.named(name)
                 .orElseThrow(() -> new CommandException(ExitCode.BAD_FEATURE, "unknown load option " + name));
     }
 
     private static void performance(Session session) throws CommandException, IOException, InterruptedException {
-        var load = load(session);
+        var load = loadFlag(session);
         var prefix = requireEmptyPrefix(session, "first.");
         var latencySamples = new LatencySamples();
         var loadGenerator = newLoadGenerator(session, load, prefix, 256, 1024, latencySamples);
@@ -154,7 +154,7 @@ public final class CheckCommands {
     }
 
     private static void dataScale(Session session) throws CommandException, IOException, InterruptedException {
-        var load = load(session);
+        var load = loadFlag(session);
         var prefix = requireEmptyPrefix(session, "first");
         var latencySamples = new LatencySamples();
         double bytesBefore = residentBytes(session, "before");
@@ -197,7 +197,7 @@ public final class CheckCommands {
     private static ByteString requireEmptyPrefix(Session session, String messageSuffix)
             throws CommandException, IOException {
         var prefix = session.flags().text("prefix");
-        var bytes = Session.bytes(session.flags().raw("prefix"));
+        var bytes = Session.bytes(session.flags().rawText("prefix"));
         var request = RangeRequest.newBuilder()
                 .setKey(startKey(bytes))
                 .setRangeEnd(RangeEnds.prefixEnd(bytes))
@@ -252,10 +252,10 @@ public final class CheckCommands {
                 .build();
         var response = session.call(
                 KVGrpc.getDeleteRangeMethod(), delete, RetryPolicy.IF_NOT_SENT, CLEANUP_TIMEOUT, ExitCode.ERROR);
-        if (session.flags().is("auto-compact")) {
+        if (session.flags().isTrue("auto-compact")) {
             compact(session, response.getHeader().getRevision());
         }
-        if (session.flags().is("auto-defrag")) {
+        if (session.flags().isTrue("auto-defrag")) {
             for (var endpoint : session.target().endpoints()) {
                 defragment(session, endpoint);
             }

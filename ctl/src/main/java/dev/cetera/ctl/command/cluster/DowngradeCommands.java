@@ -24,16 +24,16 @@ public final class DowngradeCommands {
                     Command.of(
                             "validate <TARGET_VERSION>",
                             "Checks that the cluster can be downgraded to a version",
-                            session -> run(session, DowngradeAction.VALIDATE, target(session))),
+                            session -> run(session, DowngradeAction.VALIDATE, targetVersion(session))),
                     Command.of(
                             "enable <TARGET_VERSION>",
                             "Starts a downgrade to a version",
-                            session -> run(session, DowngradeAction.ENABLE, target(session))),
+                            session -> run(session, DowngradeAction.ENABLE, targetVersion(session))),
                     Command.of("cancel", "Cancels the downgrade in progress", DowngradeCommands::cancel)));
 
     private DowngradeCommands() {}
 
-    private static String target(Session session) throws CommandException {
+    private static String targetVersion(Session session) throws CommandException {
         session.require(!session.args().isEmpty(), "TARGET_VERSION not provided");
         session.require(session.args().size() == 1, "too many arguments");
         session.require(!session.arg(0).isEmpty(), "target version not provided");

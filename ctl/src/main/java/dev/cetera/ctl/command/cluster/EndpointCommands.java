@@ -82,7 +82,7 @@ public final class EndpointCommands {
         long startNanos = System.nanoTime();
         try (var rpc = Rpc.connect(target)) {
             startNanos = System.nanoTime();
-            read(rpc, timeout);
+            readHealthKey(rpc, timeout);
             var latency = Duration.ofNanos(System.nanoTime() - startNanos);
             return new Health(endpoint, latency, checkAlarms ? describeAlarms(rpc, timeout.minus(latency)) : "");
         } catch (RpcException | IllegalArgumentException e) {
@@ -92,7 +92,7 @@ public final class EndpointCommands {
     }
 
     /// Reads an arbitrary key. Permission denied counts as success.
-    private static void read(Rpc rpc, Duration timeout) {
+    private static void readHealthKey(Rpc rpc, Duration timeout) {
         var request = RangeRequest.newBuilder().setKey(Session.bytes("health")).build();
         try {
             var _ = rpc.call(KVGrpc.getRangeMethod(), request, RetryPolicy.ALWAYS, timeout);

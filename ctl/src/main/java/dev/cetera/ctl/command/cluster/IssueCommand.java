@@ -23,7 +23,7 @@ final class IssueCommand {
     static void run(Session session) throws CommandException, IOException {
         session.require(session.args().size() == 2, "ca issue takes two arguments: the file and a name");
         var flags = session.flags();
-        boolean peer = flags.is("peer");
+        boolean peer = flags.isTrue("peer");
         var hosts = flags.list("san");
         session.require(peer || hosts.isEmpty(), "--san requires --peer");
         session.require(!peer || !hosts.isEmpty(), "--peer requires --san with the hosts of the member's URLs");
@@ -42,7 +42,7 @@ final class IssueCommand {
         try {
             for (var port : peer ? List.of(Port.CLIENT, Port.PEER) : List.of(Port.CLIENT)) {
                 writes.add(new PendingWrite(
-                        IssuedFiles.in(Path.of(flags.text("output-dir")), port, name),
+                        IssuedFiles.inDirectory(Path.of(flags.text("output-dir")), port, name),
                         ca.trusted(port),
                         peer ? ca.issueMember(port, name, hosts, now, notAfter) : ca.issueClient(name, now, notAfter)));
             }
@@ -54,7 +54,7 @@ final class IssueCommand {
                 if (Files.isSameFile(existing, source)) {
                     throw new CommandException(ExitCode.ERROR, existing + " is the cluster CA file");
                 }
-                if (!flags.is("force")) {
+                if (!flags.isTrue("force")) {
                     throw new CommandException(ExitCode.ERROR, existing + " exists; --force replaces it");
                 }
             }

@@ -64,7 +64,7 @@ final class LeaveCommand {
         }
         if (id != null) {
             new LeaveCommand(session, id).leave(status);
-        } else if (session.flags().is("if-present")) {
+        } else if (session.flags().isTrue("if-present")) {
             session.println("No member has the name or ID " + GoStrconv.quote(argument));
         } else {
             throw MemberArgument.unknownMemberError(argument, members);

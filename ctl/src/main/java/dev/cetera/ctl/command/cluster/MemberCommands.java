@@ -78,7 +78,7 @@ public final class MemberCommands {
         }
         var request = MemberAddRequest.newBuilder()
                 .addAllPeerURLs(urls)
-                .setIsLearner(session.flags().is("learner"))
+                .setIsLearner(session.flags().isTrue("learner"))
                 .build();
         var response = session.callOnce(ClusterGrpc.getMemberAddMethod(), request);
         session.print(ClusterPrinter.memberAdd(response, session.out()));

@@ -32,9 +32,9 @@ final class TopCommand {
         var report = query(session);
         if (format == Format.JSON) {
             session.println(printer.json(report));
-        } else if (session.flags().is("once")
+        } else if (session.flags().isTrue("once")
                 || session.terminal().console().get().isEmpty()) {
-            session.out().text(printer.text(report));
+            session.out().print(printer.text(report));
         } else {
             show(session, printer.text(report));
             while (awaitRefresh()) {
@@ -61,7 +61,7 @@ final class TopCommand {
 
     private static void show(Session session, String text) {
         var out = session.out();
-        out.text(CLEAR_SCREEN + text + "Press Ctrl-C to stop.\n");
+        out.print(CLEAR_SCREEN + text + "Press Ctrl-C to stop.\n");
         out.flush();
     }
 

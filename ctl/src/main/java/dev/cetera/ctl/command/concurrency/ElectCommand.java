@@ -37,7 +37,7 @@ public final class ElectCommand {
         int count = session.args().size();
         session.require(
                 count == 1 || count == 2, "elect takes one election name argument and an optional proposal argument.");
-        boolean listen = session.flags().is("listen");
+        boolean listen = session.flags().isTrue("listen");
         session.require(count == 2 || listen, "no proposal argument but -l not set");
         session.require(count == 1 || !listen, "proposal given but -l is set");
         var election = new Election(session.arg(0));

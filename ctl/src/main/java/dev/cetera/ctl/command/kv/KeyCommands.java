@@ -62,11 +62,11 @@ public final class KeyCommands {
         session.require(
                 !request.getCountOnly() || session.format() == Format.FIELDS,
                 "--count-only is only for `--write-out=fields`");
-        var response = session.flags().is("stream")
+        var response = session.flags().isTrue("stream")
                 ? getStreamed(session, request)
                 : session.callIdempotent(KVGrpc.getRangeMethod(), request);
         var out = session.out();
-        if (session.flags().is("print-value-only")) {
+        if (session.flags().isTrue("print-value-only")) {
             session.require(session.format() == Format.SIMPLE, "print-value-only is only for `--write-out=simple`.");
             out = out.withMode(Output.KeyValueMode.VALUES);
         }
@@ -94,7 +94,7 @@ public final class KeyCommands {
     private static void delete(Session session) throws CommandException, IOException, InterruptedException {
         var request = KeyRequests.delete(session.line());
         if (session.args().size() > 1
-                && !session.flags().is("range")
+                && !session.flags().isTrue("range")
                 && session.has(Feature.CTL_RANGE_DELETE_WARNING)) {
             session.warn("Warning: Keys between " + GoStrconv.quote(request.getKey()) + " and "
                     + GoStrconv.quote(request.getRangeEnd())
@@ -110,7 +110,7 @@ public final class KeyCommands {
         long revision = Session.parseNumber(session.arg(0), ExitCode.ERROR, "", "", 10);
         var request = CompactionRequest.newBuilder()
                 .setRevision(revision)
-                .setPhysical(session.flags().is("physical"))
+                .setPhysical(session.flags().isTrue("physical"))
                 .build();
         var _ = session.callOnce(KVGrpc.getCompactMethod(), request);
         session.println("compacted revision " + revision);

@@ -53,8 +53,8 @@ final class KeyRequests {
 
     private static KeyBounds parseBounds(CommandLine<?> line) throws CommandException {
         var arguments = line.args();
-        boolean prefix = line.flags().is("prefix");
-        boolean fromKey = line.flags().is("from-key");
+        boolean prefix = line.flags().isTrue("prefix");
+        boolean fromKey = line.flags().isTrue("from-key");
         if (arguments.size() > 1 && (prefix || fromKey)) {
             throw CommandException.badArguments(
                     "too many arguments, only accept one argument when `--prefix` or `--from-key`" + " is set.");
@@ -72,7 +72,7 @@ final class KeyRequests {
     }
 
     private static void rejectConflictingFlags(CommandLine<?> line) throws CommandException {
-        if (line.flags().is("prefix") && line.flags().is("from-key")) {
+        if (line.flags().isTrue("prefix") && line.flags().isTrue("from-key")) {
             throw CommandException.badArguments(
                     "`--prefix` and `--from-key` cannot be set at the same time, choose one.");
         }
@@ -84,7 +84,7 @@ final class KeyRequests {
             throw CommandException.badArguments("range command needs arguments.");
         }
         rejectConflictingFlags(line);
-        if (flags.is("keys-only") && flags.is("count-only")) {
+        if (flags.isTrue("keys-only") && flags.isTrue("count-only")) {
             throw CommandException.badArguments(
                     "`--keys-only` and `--count-only` cannot be set at the same time, choose one");
         }
@@ -103,8 +103,8 @@ final class KeyRequests {
                 .setRevision(Math.max(0, flags.number("rev")))
                 .setSortOrder(order)
                 .setSortTarget(target)
-                .setKeysOnly(flags.is("keys-only"))
-                .setCountOnly(flags.is("count-only"))
+                .setKeysOnly(flags.isTrue("keys-only"))
+                .setCountOnly(flags.isTrue("count-only"))
                 .setMinCreateRevision(Math.max(0, flags.number("min-create-rev")))
                 .setMaxCreateRevision(
                         upperBound("CreateRev", flags.number("min-create-rev"), flags.number("max-create-rev")))
@@ -152,7 +152,7 @@ final class KeyRequests {
             throw CommandException.badArguments(usage);
         }
         var value = ByteString.EMPTY;
-        if (flags.is("ignore-value")) {
+        if (flags.isTrue("ignore-value")) {
             if (arguments.size() > 1) {
                 throw CommandException.badArguments("put command needs only 1 argument when 'ignore-value' is set.");
             }
@@ -170,9 +170,9 @@ final class KeyRequests {
                 .setKey(Session.bytes(arguments.getFirst()))
                 .setValue(value)
                 .setLease(lease)
-                .setPrevKv(flags.is("prev-kv"))
-                .setIgnoreValue(flags.is("ignore-value"))
-                .setIgnoreLease(flags.is("ignore-lease"))
+                .setPrevKv(flags.isTrue("prev-kv"))
+                .setIgnoreValue(flags.isTrue("ignore-value"))
+                .setIgnoreLease(flags.isTrue("ignore-lease"))
                 .build();
     }
 
@@ -186,7 +186,7 @@ final class KeyRequests {
         return DeleteRangeRequest.newBuilder()
                 .setKey(bounds.key())
                 .setRangeEnd(bounds.end())
-                .setPrevKv(line.flags().is("prev-kv"))
+                .setPrevKv(line.flags().isTrue("prev-kv"))
                 .build();
     }
 }

@@ -78,7 +78,7 @@ public final class LeaseCommands {
 
     private static void timeToLive(Session session) throws CommandException, IOException {
         session.require(session.args().size() == 1, "lease timetolive command needs lease ID as argument");
-        boolean showKeys = session.flags().is("keys");
+        boolean showKeys = session.flags().isTrue("keys");
         var request = LeaseTimeToLiveRequest.newBuilder()
                 .setID(parseLeaseId(session.arg(0)))
                 .setKeys(showKeys)
@@ -102,7 +102,7 @@ public final class LeaseCommands {
         session.require(session.args().size() == 1, "lease keep-alive command needs lease ID as argument");
         long id = parseLeaseId(session.arg(0));
         var leases = session.client().lease();
-        if (session.flags().is("once")) {
+        if (session.flags().isTrue("once")) {
             try {
                 session.print(LeasePrinter.keepAlive(toProto(leases.keepAliveOnce(id))));
             } catch (EtcdException e) {

@@ -71,12 +71,13 @@ public final class MirrorCommand {
         var flags = session.flags();
         session.require(session.args().size() == 1, "make-mirror takes one destination argument.");
         session.require(
-                !flags.is("no-dest-prefix") || flags.text("dest-prefix").isEmpty(),
+                !flags.isTrue("no-dest-prefix") || flags.text("dest-prefix").isEmpty(),
                 "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one.");
-        var prefix = Session.key(flags.raw("prefix"));
-        var newPrefix = flags.is("no-dest-prefix") || !flags.text("dest-prefix").isEmpty()
-                ? Session.key(flags.raw("dest-prefix"))
-                : prefix;
+        var prefix = Session.key(flags.rawText("prefix"));
+        var newPrefix =
+                flags.isTrue("no-dest-prefix") || !flags.text("dest-prefix").isEmpty()
+                        ? Session.key(flags.rawText("dest-prefix"))
+                        : prefix;
         long maxTxnOps = flags.isSet("max-txn-ops") || !session.has(Feature.CTL_MIRROR_TXN_LIMIT)
                 ? flags.number("max-txn-ops")
                 : ETCD_MAX_TXN_OPS;
@@ -101,11 +102,11 @@ public final class MirrorCommand {
         var key = file(flags, "dest-key");
         var caFile = file(flags, "dest-cacert");
         boolean encrypted =
-                certificate != null || key != null || caFile != null || !flags.is("dest-insecure-transport");
+                certificate != null || key != null || caFile != null || !flags.isTrue("dest-insecure-transport");
         return session.target()
                 .withLogin(GlobalFlags.login(flags.text("dest-user"), flags.text("dest-password"), session.passwords()))
                 .withEndpoints(List.of(session.arg(0)))
-                .with(new Target.TlsSettings(
+                .withTls(new Target.TlsSettings(
                         caFile,
                         certificate,
                         key,

@@ -65,7 +65,7 @@ public final class TxnCommand {
     }
 
     private static void prompt(Session session, String text) {
-        if (session.flags().is("interactive")) {
+        if (session.flags().isTrue("interactive")) {
             session.println(text);
             session.terminal().out().flush();
         }

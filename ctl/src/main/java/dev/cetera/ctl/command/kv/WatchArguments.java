@@ -59,7 +59,7 @@ record WatchArguments(KeyRange keys, WatchOption option, List<String> exec) {
     }
 
     private static KeyRange range(List<String> arguments, CommandLine<Session> line) throws CommandException {
-        boolean prefix = line.flags().is("prefix");
+        boolean prefix = line.flags().isTrue("prefix");
         var key = Session.key(arguments.getFirst());
         if (arguments.size() == 2) {
             if (prefix) {
@@ -76,9 +76,9 @@ record WatchArguments(KeyRange keys, WatchOption option, List<String> exec) {
         if (revision > 0) {
             option = option.withStartRevision(revision);
         }
-        if (line.flags().is("progress-notify")) {
+        if (line.flags().isTrue("progress-notify")) {
             option = option.withProgress();
         }
-        return line.flags().is("prev-kv") ? option.withPrevious() : option;
+        return line.flags().isTrue("prev-kv") ? option.withPrevious() : option;
     }
 }

@@ -46,7 +46,7 @@ public final class WatchCommand {
     private static void run(Session session) throws CommandException, IOException, InterruptedException {
         var environment = session.terminal().environment();
         var environmentKeys = WatchArguments.keysFromEnvironment(environment);
-        if (session.flags().is("interactive")) {
+        if (session.flags().isTrue("interactive")) {
             runInteractive(session, environmentKeys);
             return;
         }

@@ -56,7 +56,7 @@ public final class BackupCommands {
                             "restore --from <backup> (--to-revision <revision> | --to-time <time> | --to-latest) [options]",
                             "Creates a member's data directory with the keys of a past moment",
                             session -> BackupRestore.run(session),
-                            RestoreFlags.plus(
+                            RestoreFlags.withCommandFlags(
                                     FROM,
                                     IDENTITY,
                                     Flag.number("to-revision", 0, "the last revision to restore"),

@@ -55,7 +55,7 @@ final class BackupLog {
             throw new CommandException(
                     ExitCode.INVALID_INPUT, source.catalog().location() + " has no chain " + chainNumber);
         }
-        var prefix = Session.bytes(flags.raw("prefix"));
+        var prefix = Session.bytes(flags.rawText("prefix"));
         var scratch = session.terminal().temporaryDirectory();
         try (var listing = new ChangeListing(source.disk(), prefix, flags.number("rev"), since, scratch)) {
             for (var chain : chains) {

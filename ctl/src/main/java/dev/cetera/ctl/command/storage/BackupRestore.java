@@ -71,7 +71,7 @@ final class BackupRestore {
         var flags = session.flags();
         session.require(bump >= 0 && bump <= MAX_BUMP, "--bump-revision must be between 0 and " + MAX_BUMP);
         session.require(
-                !flags.isSet("mark-compacted") || (bump > 0) == flags.is("mark-compacted"),
+                !flags.isSet("mark-compacted") || (bump > 0) == flags.isTrue("mark-compacted"),
                 "a raised revision is always marked as compacted; --bump-revision=0 turns off both");
         session.require(unknownTtl.toSeconds() > 0, "--unknown-lease-ttl must be at least 1s");
     }

@@ -41,7 +41,7 @@ final class BackupRevert {
 
     static void run(Session session) throws CommandException, IOException {
         var flags = session.flags();
-        var prefix = Session.bytes(flags.raw("prefix"));
+        var prefix = Session.bytes(flags.rawText("prefix"));
         session.require(session.args().isEmpty(), "backup revert takes no arguments; name the keys with --prefix");
         session.require(!prefix.isEmpty(), "backup revert requires a --prefix that is not empty");
         var restoreTarget = RestoreTarget.of(session);
@@ -77,7 +77,7 @@ final class BackupRevert {
             session.println("Reverting " + GoStrconv.quote(prefix) + " to revision " + revision + ": " + creates
                     + " to create, " + changes + " to change, " + deletes + " to delete, "
                     + plan.count(Step.Action.SKIP) + " skipped.");
-            if (session.flags().is("dry-run")) {
+            if (session.flags().isTrue("dry-run")) {
                 return;
             }
             long skipped = plan.count(Step.Action.SKIP);
@@ -85,7 +85,7 @@ final class BackupRevert {
                 confirm();
                 skipped += apply(plan);
             }
-            if (skipped > 0 && !session.flags().is("allow-skipped")) {
+            if (skipped > 0 && !session.flags().isTrue("allow-skipped")) {
                 throw new CommandException(
                         ExitCode.ERROR,
                         pluralize(skipped, "key", "s")
@@ -131,7 +131,7 @@ final class BackupRevert {
     }
 
     private void confirm() throws CommandException, IOException {
-        if (session.flags().is("yes")) {
+        if (session.flags().isTrue("yes")) {
             return;
         }
         var out = session.terminal().out();

@@ -51,7 +51,7 @@ final class BackupVerify {
     }
 
     private void verify(Instant listingTime) throws CommandException, IOException {
-        var results = session.flags().is("to-latest") ? new ArrayList<Verification.Result>() : verifyOlderChains();
+        var results = session.flags().isTrue("to-latest") ? new ArrayList<Verification.Result>() : verifyOlderChains();
         var newest = verifyNewestChain();
         results.add(ageProblem(listingTime).map(newest::withProblem).orElse(newest));
 
@@ -89,7 +89,7 @@ final class BackupVerify {
         if (chain.snapshots().isEmpty()) {
             return Verification.Result.failed(chain, chain.noSnapshotMessage());
         }
-        return session.flags().is("to-latest")
+        return session.flags().isTrue("to-latest")
                 ? Verification.ofEnd(source.disk(), chain, scratch, this::warn)
                 : Verification.of(source.disk(), chain, scratch);
     }

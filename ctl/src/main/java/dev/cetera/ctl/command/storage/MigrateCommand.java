@@ -42,7 +42,7 @@ public final class MigrateCommand {
             changeStorageVersion(session);
             return;
         }
-        session.require(!flags.is("force"), "--force requires --target-version");
+        session.require(!flags.isTrue("force"), "--force requires --target-version");
         var transformer = flags.text("transformer");
         if (transformer.isEmpty()) {
             session.println("using default transformer");
@@ -72,7 +72,7 @@ public final class MigrateCommand {
         var flags = session.flags();
         session.require(!flags.text("data-dir").isEmpty(), "required flag(s) \"data-dir\" not set");
         session.require(
-                !flags.is("no-ttl") && flags.text("transformer").isEmpty(),
+                !flags.isTrue("no-ttl") && flags.text("transformer").isEmpty(),
                 "--no-ttl and --transformer cannot be used with --target-version");
         Version target;
         try {
@@ -91,7 +91,7 @@ public final class MigrateCommand {
                 }
                 var obstacle = migration.obstacle(V2StoreCheckCommand.readLog(flags));
                 if (obstacle.isPresent()) {
-                    if (!flags.is("force")) {
+                    if (!flags.isTrue("force")) {
                         throw new CommandException(ExitCode.ERROR, obstacle.get());
                     }
                     session.log("forcing the storage version despite: " + obstacle.get());
@@ -125,7 +125,7 @@ public final class MigrateCommand {
                         "the WAL has v3 requests that are not yet applied to the backend; start the member and shut it down cleanly first");
             }
             var nodes = v2Store.nodes();
-            if (session.flags().is("no-ttl")) {
+            if (session.flags().isTrue("no-ttl")) {
                 nodes = nodes.stream().filter(node -> node.ttlSeconds() == 0).toList();
             }
             transform(session, new Migration(backend, v2Store.index()), nodes, transformer);

@@ -10,7 +10,7 @@ final class RestoreFlags {
     private RestoreFlags() {}
 
     /// Returns these flags, followed by a command's own.
-    static Flag[] plus(Flag... commandFlags) {
+    static Flag[] withCommandFlags(Flag... commandFlags) {
         var flags = new ArrayList<>(List.of(
                 Flag.text("data-dir", "", "the member's data directory"),
                 Flag.text("wal-dir", "", "the member's WAL directory; inside --data-dir if omitted"),

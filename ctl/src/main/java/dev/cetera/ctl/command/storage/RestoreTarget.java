@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 record RestoreTarget(long revision, @Nullable Instant time, long chain) {
     static RestoreTarget of(Session session) throws CommandException {
         var flags = session.flags();
-        if (flags.accepts("to-latest") && flags.is("to-latest")) {
+        if (flags.accepts("to-latest") && flags.isTrue("to-latest")) {
             session.require(
                     !flags.isSet("to-revision") && !flags.isSet("to-time"),
                     "--to-latest excludes --to-revision and --to-time");

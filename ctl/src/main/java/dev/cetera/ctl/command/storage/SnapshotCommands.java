@@ -50,7 +50,7 @@ public final class SnapshotCommands {
                             "restore <filename> [options]",
                             "Creates a member's data directory from a snapshot",
                             SnapshotCommands::restore,
-                            RestoreFlags.plus(
+                            RestoreFlags.withCommandFlags(
                                     Flag.number(
                                             "bump-revision",
                                             0,
@@ -228,7 +228,8 @@ public final class SnapshotCommands {
         session.require(session.args().size() == 1, "snapshot restore requires exactly one argument");
         long bump = flags.number("bump-revision");
         session.require(bump >= 0, "--bump-revision must not be negative");
-        session.require((bump > 0) == flags.is("mark-compacted"), "--mark-compacted required if --revision-bump > 0");
+        session.require(
+                (bump > 0) == flags.isTrue("mark-compacted"), "--mark-compacted required if --revision-bump > 0");
         var destination = RestoreDestination.of(session);
         destination.restore(snapDirectory -> {
             copy(session, snapDirectory);
@@ -258,7 +259,7 @@ public final class SnapshotCommands {
 
     private static void copy(Session session, InputStream source, Path snapDirectory, Progress progress)
             throws CommandException, IOException {
-        var checks = session.flags().is("skip-hash-check") ? SnapshotFile.Checks.NONE : SnapshotFile.Checks.HASH;
+        var checks = session.flags().isTrue("skip-hash-check") ? SnapshotFile.Checks.NONE : SnapshotFile.Checks.HASH;
         try {
             SnapshotFile.copy(source, snapDirectory.resolve("db"), checks, progress::add);
         } catch (SnapshotFile.MissingHashException e) {

@@ -47,7 +47,7 @@ final class StoreFlags {
         // An unset shell variable must not turn encryption off.
         session.require(!flags.isSet("encrypt-to") || !recipients.isEmpty(), "--encrypt-to: expected a public key");
         try {
-            return Encryption.to(recipients);
+            return Encryption.forRecipients(recipients);
         } catch (IllegalArgumentException e) {
             throw CommandException.badArguments("--encrypt-to: " + e.getMessage());
         }
@@ -60,7 +60,7 @@ final class StoreFlags {
                 files.stream().noneMatch(file -> file.contains(Decryption.IDENTITY_PREFIX)),
                 "--identity: got a private key; give the name of the file that holds it");
         try {
-            return Decryption.with(
+            return Decryption.ofIdentityFiles(
                     files.stream().map(Path::of).toList(), session.terminal().in());
         } catch (IllegalArgumentException e) {
             throw CommandException.badArguments("--identity " + e.getMessage());

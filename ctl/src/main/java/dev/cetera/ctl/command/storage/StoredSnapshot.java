@@ -21,12 +21,12 @@ import java.util.regex.Pattern;
 /// The snapshot that the argument of a `snapshot` command names, if it is in S3 or encrypted. Confined to the thread
 /// that runs the command.
 record StoredSnapshot(Session session, ObjectStore store, String name) {
-    private static final Pattern KEY = Pattern.compile("(s3://[^/]+(?:/.*)?)/([^/]+)");
+    private static final Pattern S3_OBJECT_URL = Pattern.compile("(s3://[^/]+(?:/.*)?)/([^/]+)");
 
     static StoredSnapshot of(Session session) throws CommandException, IOException {
         var argument = session.arg(0);
         if (ObjectStore.isRemote(argument)) {
-            var matcher = KEY.matcher(argument);
+            var matcher = S3_OBJECT_URL.matcher(argument);
             session.require(matcher.matches(), GoStrconv.quote(argument) + ": expected s3://BUCKET/KEY");
             return new StoredSnapshot(session, StoreFlags.store(session, matcher.group(1)), matcher.group(2));
         }

@@ -56,7 +56,7 @@ final class ArchiveTest {
     private final List<String> warnings = new ArrayList<>();
     private final Path root;
     private Encryption encryption = Encryption.NONE;
-    private Decryption decryption = Decryption.with(List.of());
+    private Decryption decryption = Decryption.ofIdentityFiles(List.of());
     private long nanos;
     private long sealedRevision;
 
@@ -218,7 +218,7 @@ final class ArchiveTest {
     }
 
     @Test
-    void aRestartWhileTheStoreIsDownContinuesInTheSpool() throws IOException {
+    void recorderResumesFromSpoolWhileObjectStoreIsDown() throws IOException {
         var disk = new FakeDisk(1);
         var first = new ActiveRecorder(store, disk).log(3).upload();
         store.down = true;
@@ -358,7 +358,7 @@ final class ArchiveTest {
         var otherKey = AgeKey.generate(root);
         decryption = otherKey.decryption();
         assertThatThrownBy(() -> restore(7)).hasMessageStartingWith("wrong key: no identity in " + otherKey.file());
-        decryption = Decryption.with(List.of(otherKey.file(), key.file()));
+        decryption = Decryption.ofIdentityFiles(List.of(otherKey.file(), key.file()));
         for (int revision = 1; revision <= 7; revision++) {
             var _ = restore(revision);
         }

@@ -124,7 +124,7 @@ final class FollowerTest implements RevisionReader {
     }
 
     @Test
-    void theLastRevisionsOfALostClusterAreCommitted() throws IOException {
+    void pendingRevisionsAreCommittedWhenClusterIsUnreachable() throws IOException {
         cluster.txn("c=1");
         send(4);
         assertThat(durableLog()).isEmpty();
@@ -144,7 +144,7 @@ final class FollowerTest implements RevisionReader {
     }
 
     @Test
-    void aCompactionThatLosesNothingLeavesNoGap() throws IOException {
+    void compactionThatDropsNoEventKeepsTheBackupChain() throws IOException {
         cluster.txn("c=1", "-a").txn("d=1");
         compactRevision = 5;
         send(4);
@@ -156,7 +156,7 @@ final class FollowerTest implements RevisionReader {
     }
 
     @Test
-    void revisionsCompactedBeforeTheirCheckAreDropped() throws IOException {
+    void compactionBeforeKeyCountCheckDropsPendingRevisions() throws IOException {
         cluster.txn("c=1").txn("d=1");
         compactRevision = 5;
         send(4);
@@ -178,14 +178,14 @@ final class FollowerTest implements RevisionReader {
     }
 
     @Test
-    void aSkippedRevisionEndsTheChain() throws IOException {
+    void revisionMissingFromWatchEndsTheBackupChain() throws IOException {
         cluster.txn("a=2").txn("a=3");
         assertThatThrownBy(() -> send(5)).isInstanceOf(Follower.GapException.class);
         assertNewChain(Gap.MISSING_EVENTS);
     }
 
     @Test
-    void anotherClusterStartsANewChain() throws IOException {
+    void changedClusterIdStartsANewBackupChain() throws IOException {
         clusterId++;
         assertNewChain(Gap.OTHER_CLUSTER);
     }

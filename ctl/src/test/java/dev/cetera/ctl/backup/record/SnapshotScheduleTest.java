@@ -29,7 +29,7 @@ final class SnapshotScheduleTest {
                 snapshots++;
             }
         }
-        int bound = 1 + SnapshotSchedule.BURST + 10 * SnapshotSchedule.PER_INTERVAL;
+        int bound = 1 + SnapshotSchedule.AUTH_SNAPSHOT_BURST + 10 * SnapshotSchedule.AUTH_SNAPSHOT_RATE;
         assertThat(snapshots).isBetween(bound - 1, bound);
     }
 }

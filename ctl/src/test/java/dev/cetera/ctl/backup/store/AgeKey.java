@@ -19,10 +19,10 @@ public record AgeKey(String recipient, Path file) {
     }
 
     public Encryption encryption() {
-        return Encryption.to(List.of(recipient));
+        return Encryption.forRecipients(List.of(recipient));
     }
 
     public Decryption decryption() throws IOException {
-        return Decryption.with(List.of(file));
+        return Decryption.ofIdentityFiles(List.of(file));
     }
 }

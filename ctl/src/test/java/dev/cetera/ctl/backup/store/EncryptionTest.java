@@ -20,7 +20,8 @@ final class EncryptionTest {
     @Test
     void sizesAroundAChunkRoundTripAndTruncationIsDetected(@TempDir Path directory) throws Exception {
         var key = AgeKey.generate(directory);
-        var encryption = Encryption.to(List.of(AgeKey.generate(directory).recipient(), key.recipient()));
+        var encryption =
+                Encryption.forRecipients(List.of(AgeKey.generate(directory).recipient(), key.recipient()));
         var decryption = key.decryption();
         int overhead = encrypt(encryption, new byte[0]).length;
         for (int size : new int[] {1, 65_551 - overhead, 65_552 - overhead, 65_553 - overhead, 65_536, 131_072}) {
@@ -48,9 +49,10 @@ final class EncryptionTest {
     void invalidKeysAreRefusedWithoutQuotingAPrivateOne(@TempDir Path directory) throws Exception {
         var key = AgeKey.generate(directory);
         var secret = Files.readAllLines(key.file()).getLast();
-        assertThatThrownBy(() -> Encryption.to(List.of(secret))).hasMessageNotContaining(secret);
+        assertThatThrownBy(() -> Encryption.forRecipients(List.of(secret))).hasMessageNotContaining(secret);
         for (var text : List.of("", "age1", key.recipient() + "q", "ssh-ed25519 AAAA")) {
-            assertThatThrownBy(() -> Encryption.to(List.of(text))).hasMessageContaining("not an X25519 public key");
+            assertThatThrownBy(() -> Encryption.forRecipients(List.of(text)))
+                    .hasMessageContaining("not an X25519 public key");
         }
         for (var text : List.of("", key.recipient(), secret + "Q")) {
             Files.writeString(key.file(), text);

@@ -20,7 +20,7 @@ import dev.cetera.lab.interop.Ceteractl;
 import dev.cetera.lease.LeaseRow;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -37,20 +37,20 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("interop")
 class DirectoryDoctorInteropTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private Cluster startSingleMember(String release) throws IOException {
-        return LiveDoctorInteropTest.startSingleMember(evidence, Program.etcd(release));
+        return LiveDoctorInteropTest.startSingleMember(scope, Program.etcd(release));
     }
 
     @Test
     void etcdctl34RestoreLeavesAZombieMemberThatCeteraRemoves() throws Exception {
         var original = startSingleMember("3.4").member(0);
-        var backup = evidence.directory().resolve("backup.db");
+        var backup = scope.directory().resolve("backup.db");
         Ceteractl.forMember(original).runOk("put key value");
         Ceteractl.forMember(original).runOk("snapshot save " + backup);
         original.kill();
-        var restored = evidence.closing(Member.create(evidence.directory(), "restored"));
+        var restored = scope.closing(Member.create(scope.directory(), "restored"));
         var restore = new ProcessBuilder(
                         ReferencePrograms.path("etcd-3.4", "etcdctl").toString(),
                         "snapshot",
@@ -61,7 +61,7 @@ class DirectoryDoctorInteropTest {
                         "--initial-cluster=restored=" + restored.peerUrl(),
                         "--initial-advertise-peer-urls=" + restored.peerUrl())
                 .redirectErrorStream(true)
-                .redirectOutput(evidence.directory().resolve("restore.log").toFile());
+                .redirectOutput(scope.directory().resolve("restore.log").toFile());
         assertThat(restore.start().waitFor()).isZero();
         assertThat(doctorOnDataDirs("", restored).findings())
                 .extracting(Finding::check)
@@ -101,7 +101,7 @@ class DirectoryDoctorInteropTest {
 
     @Test
     void v2MembershipEntriesOf35AreOnlyAWarningForTarget37() throws Exception {
-        var member = evidence.closing(Member.create(evidence.directory(), "m1"));
+        var member = scope.closing(Member.create(scope.directory(), "m1"));
         member.start(Program.etcd("3.5"), FAST_START);
         Ceteractl.forMember(member).runOk("put key value");
         member.terminate();
@@ -151,7 +151,7 @@ class DirectoryDoctorInteropTest {
 
     @Test
     void doctorFindsMissingConfStateAfterUpgradeFrom34To35() throws Exception {
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 1, FAST_START));
+        var cluster = scope.closing(Cluster.of(scope.directory(), 1, FAST_START));
         var member = cluster.start(List.of(Program.etcd("3.4").withFlags("--snapshot-count=1")))
                 .member(0);
         cluster.connection(member).putAll(5, LiveDoctorInteropTest::put);
@@ -202,18 +202,18 @@ class DirectoryDoctorInteropTest {
 
     @Test
     void aRemovedMemberAndDirectoriesOfDifferentClustersAreReported() throws Exception {
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 2, "--strict-reconfig-check=false"))
+        var cluster = scope.closing(Cluster.of(scope.directory(), 2, "--strict-reconfig-check=false"))
                 .start(Collections.nCopies(2, Program.etcd("3.5")));
         // A follower may exit before it learns that its removal is committed.
         var removed = cluster.leader();
-        var remaining = cluster.others(removed).getFirst();
+        var remaining = cluster.membersExcept(removed).getFirst();
         var id = Long.toHexString(cluster.idOf(removed, removed));
         Ceteractl.forMember(remaining).runOk("member remove " + id);
         int _ = removed.awaitExit();
         assertThat(doctorOnDataDirs("", removed).problems()).containsExactly("UNSAFE member-removed " + id);
 
         remaining.terminate();
-        var foreign = evidence.closing(Member.create(evidence.directory(), "foreign"));
+        var foreign = scope.closing(Member.create(scope.directory(), "foreign"));
         foreign.start(Program.etcd("3.5"), FAST_START);
         foreign.terminate();
         assertThat(doctorOnDataDirs("", remaining, foreign).problems()).containsExactly("UNSAFE cluster-id-mismatch");
@@ -222,7 +222,7 @@ class DirectoryDoctorInteropTest {
     @Test
     void doctorSeesAlarmChangesThatAreOnlyInTheWal() throws Exception {
         var cluster = LiveDoctorInteropTest.startSingleMember(
-                evidence, Program.etcd("3.4").withFlags("--backend-batch-interval=1h"));
+                scope, Program.etcd("3.4").withFlags("--backend-batch-interval=1h"));
         var member = cluster.member(0);
         LiveDoctorInteropTest.raiseCorruptAlarm(cluster, member);
         member.kill();
@@ -282,11 +282,11 @@ class DirectoryDoctorInteropTest {
     @Test
     void doctorFindsADivergedMemberAndRecoversFromAnother() throws Exception {
         // Without the strict check, a member can be added without waiting 5 s after the previous one.
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 3, "--strict-reconfig-check=false"))
+        var cluster = scope.closing(Cluster.of(scope.directory(), 3, "--strict-reconfig-check=false"))
                 .start(Collections.nCopies(3, Program.etcd("3.5")));
         var best = cluster.leader();
-        var lagging = cluster.others(best).getFirst();
-        var diverged = cluster.others(best).getLast();
+        var lagging = cluster.membersExcept(best).getFirst();
+        var diverged = cluster.membersExcept(best).getLast();
         var ctl = Ceteractl.forMember(best);
         ctl.runOk("put key ORIGINAL");
         cluster.awaitConvergence();

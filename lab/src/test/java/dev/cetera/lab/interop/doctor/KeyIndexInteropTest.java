@@ -18,7 +18,7 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
 import dev.cetera.lab.interop.Ceteractl;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +44,7 @@ class KeyIndexInteropTest {
     private static final String REBUILD = "rebuilding the key index";
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     /// A small heap has small memtables, so few keys fill one.
     private final Program cetera = Program.underTest().withEnvironment(Map.of("CETERA_JAVA_OPTS", "-Xmx128m"));
@@ -57,7 +57,7 @@ class KeyIndexInteropTest {
 
     @BeforeEach
     void createMember() throws IOException {
-        member = evidence.closing(Member.create(evidence.directory(), "solo"));
+        member = scope.closing(Member.create(scope.directory(), "solo"));
         ctl = Ceteractl.forMember(member);
     }
 
@@ -192,7 +192,7 @@ class KeyIndexInteropTest {
 
         logOffset = member.logLength();
         var _ = start(cetera);
-        var snapshotDir = Files.createDirectory(evidence.directory().resolve("saved"));
+        var snapshotDir = Files.createDirectory(scope.directory().resolve("saved"));
         assertThat(root.run("snapshot save " + snapshotDir.resolve("db")).code())
                 .isNotZero();
         assertThat(snapshotDir).isEmptyDirectory();

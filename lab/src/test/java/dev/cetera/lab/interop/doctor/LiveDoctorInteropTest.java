@@ -16,7 +16,7 @@ import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.Ceteractl;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import java.io.IOException;
@@ -37,12 +37,12 @@ class LiveDoctorInteropTest {
     static final String[] FAST_START = {"--heartbeat-interval=10", "--election-timeout=100"};
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     /// Starts a cluster of one member, and waits until its cluster version is decided.
-    static Cluster startSingleMember(Evidence evidence, Program program) throws IOException {
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 1, FAST_START))
-                .start(List.of(program));
+    static Cluster startSingleMember(TestScope scope, Program program) throws IOException {
+        var cluster =
+                scope.closing(Cluster.of(scope.directory(), 1, FAST_START)).start(List.of(program));
         cluster.eventually(
                 "the cluster has a version",
                 () -> cluster.member(0).get("/version").body().contains("\"etcdcluster\":\"3."));
@@ -56,7 +56,7 @@ class LiveDoctorInteropTest {
     @ParameterizedTest
     @ValueSource(strings = {"3.2", "3.3", "3.4", "3.5", "3.6", "3.7", "cetera"})
     void doctorReportsNoSpaceAlarmAndItsRemedyClearsIt(String release) throws Exception {
-        var cluster = startSingleMember(evidence, program(release).withFlags("--quota-backend-bytes=1000000"));
+        var cluster = startSingleMember(scope, program(release).withFlags("--quota-backend-bytes=1000000"));
         var member = cluster.member(0);
         var ctl = Ceteractl.forMember(member);
         ctl.runOk("put key value");
@@ -111,8 +111,8 @@ class LiveDoctorInteropTest {
 
     @Test
     void doctorReportsUnreachableMembersAlarmsAndQuorumLoss() throws Exception {
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 3))
-                .start(Collections.nCopies(3, Program.etcd("3.6")));
+        var cluster =
+                scope.closing(Cluster.of(scope.directory(), 3)).start(Collections.nCopies(3, Program.etcd("3.6")));
         var first = cluster.member(0);
         var ctl = Ceteractl.forMember(first);
         cluster.moveLeader(first);
@@ -167,7 +167,7 @@ class LiveDoctorInteropTest {
     @Test
     void doctorReportsLearnersAndUnstartedMembers() throws Exception {
         var cluster = startSingleMember(
-                evidence,
+                scope,
                 Program.etcd("3.6")
                         .withFlags("--strict-reconfig-check=false")
                         .withEnvironment(Map.of("ETCD_MAX_LEARNERS", "2")));
@@ -199,7 +199,7 @@ class LiveDoctorInteropTest {
     @ParameterizedTest
     @ValueSource(strings = {"3.3", "cetera"})
     void v2ContentPreventsAReleaseAbove35(String release) throws Exception {
-        var member = startSingleMember(evidence, program(release)).member(0);
+        var member = startSingleMember(scope, program(release)).member(0);
         var ctl = Ceteractl.forMember(member);
         ctl.runOk("user add root:secret");
         ctl.runOk("auth enable");
@@ -232,14 +232,14 @@ class LiveDoctorInteropTest {
 
     @Test
     void anExpiredPeerCertificateIsUnsafe() throws Exception {
-        var ca = new TestCa(evidence.directory(), "authority");
+        var ca = new TestCa(scope.directory(), "authority");
         var template = CertificateSpec.of("member", "IP:127.0.0.1");
         var valid = ca.sign("member", template);
         // Valid from a day ago for an hour.
         var expired = ca.sign(
                 "peer", new CertificateSpec("peer", template.names(), Duration.ofHours(1), template.purposes(), null));
         var tls = new ClusterTls(ca.file(), valid.certificate(), valid.key());
-        var member = evidence.closing(Cluster.withTls(tls, evidence.directory(), 1, FAST_START))
+        var member = scope.closing(Cluster.withTls(tls, scope.directory(), 1, FAST_START))
                 .member(0);
         member.start(
                 Program.etcd("3.6"), "--peer-cert-file=" + expired.certificate(), "--peer-key-file=" + expired.key());
@@ -258,14 +258,14 @@ class LiveDoctorInteropTest {
     @ParameterizedTest
     @ValueSource(strings = {"cetera", "3.6"})
     void doctorReportsCertificateExpiryAndChecksThatNeedRoot(String release) throws Exception {
-        var ca = new TestCa(evidence.directory(), "authority");
+        var ca = new TestCa(scope.directory(), "authority");
         var template = CertificateSpec.of("member", "IP:127.0.0.1");
         // Valid from a day ago for 25 hours.
         var memberCertificate = ca.sign(
                 "member",
                 new CertificateSpec("member", template.names(), Duration.ofHours(25), template.purposes(), null));
         var tls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
-        var cluster = evidence.closing(Cluster.withTls(tls, evidence.directory(), 1, FAST_START));
+        var cluster = scope.closing(Cluster.withTls(tls, scope.directory(), 1, FAST_START));
         // Cetera presents 3.4, the release that shows its status only to root.
         var program = program(release)
                 .withFlags("--bcrypt-cost=4")
@@ -317,7 +317,7 @@ class LiveDoctorInteropTest {
     @Test
     void doctorReportsRemovedFlagsAndUncheckedV2Store() throws Exception {
         var program = Program.etcd("3.5").withFlags("--enable-v2=false", "-experimental-initial-corrupt-check");
-        var ctl = Ceteractl.forMember(startSingleMember(evidence, program).member(0));
+        var ctl = Ceteractl.forMember(startSingleMember(scope, program).member(0));
         assertThat(ctl.doctor("--target 3.5").faults()).isEmpty();
         var report = ctl.doctor("--target 3.7");
         assertThat(report.faults()).containsExactly("WARNING target-flags m1");
@@ -340,7 +340,7 @@ class LiveDoctorInteropTest {
 
     @Test
     void doctorWarnsOfAnEnabledDowngradeAndItsRemedyCancelsIt() throws Exception {
-        var cluster = startSingleMember(evidence, Program.etcd("3.6"));
+        var cluster = startSingleMember(scope, Program.etcd("3.6"));
         var ctl = Ceteractl.forMember(cluster.member(0));
         ctl.runOk("downgrade enable 3.5");
         assertThat(ctl.doctor("--target 3.6").faults()).containsExactly("WARNING downgrade-enabled");

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.Ceteractl;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -16,19 +16,19 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("interop")
 class WipedMemberInteropTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void wipedMemberFailsToStartCleanlyAndRejoinsWhenReadded() throws Exception {
         var go = Program.etcd("3.7").withFlags("--strict-reconfig-check=false");
         var cetera = Program.underTest().withFlags("--initial-cluster-release=3.7");
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(go, go, cetera));
+        var cluster = scope.closing(Cluster.of(scope.directory(), 3)).start(List.of(go, go, cetera));
         var wiped = cluster.member(2);
         var ctl = Ceteractl.forMember(cluster.member(0));
         cluster.moveLeader(cluster.member(0));
         Ceteractl.forMember(wiped).runOk("put key value");
         wiped.kill();
-        Files.move(wiped.dataDir(), evidence.directory().resolve("lost"));
+        Files.move(wiped.dataDir(), scope.directory().resolve("lost"));
 
         wiped.launch(cetera, "--initial-cluster-state=existing");
 

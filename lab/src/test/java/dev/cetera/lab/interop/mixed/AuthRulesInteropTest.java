@@ -9,7 +9,7 @@ import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -27,12 +27,12 @@ class AuthRulesInteropTest {
     private static final int RANGES = 12;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @ParameterizedTest(name = "{0}")
     @ValueSource(strings = {"3.4", "3.5", "3.7"})
     void goAndCeteraAgreeOnSimpleTokensAndInvertedRanges(String release) throws Exception {
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 2, "--bcrypt-cost=4"));
+        var cluster = scope.closing(Cluster.of(scope.directory(), 2, "--bcrypt-cost=4"));
         cluster.start(List.of(Program.etcd(release), CETERA.withFlags("--initial-cluster-release=" + release)));
         var go = Session.anonymous(cluster, cluster.member(0));
         var cetera = go.withMember(cluster.member(1));
@@ -71,8 +71,8 @@ class AuthRulesInteropTest {
             var end = String.valueOf((char) ('a' + random.nextInt(key.charAt(0) - 'a' + 1)));
             var delete = RequestOp.newBuilder().setRequestDeleteRange(deleteRangeRequest(bytes(key), bytes(end)));
             var keyPrefix = "~" + user + "/" + i;
-            var expected = Session.outcome(() -> goSession.putWith(keyPrefix + "/go", delete));
-            assertThat(Session.outcome(() -> ceteraSession.putWith(keyPrefix + "/ours", delete)))
+            var expected = Session.outcome(() -> goSession.putInTxnWith(keyPrefix + "/go", delete));
+            assertThat(Session.outcome(() -> ceteraSession.putInTxnWith(keyPrefix + "/ours", delete)))
                     .as("%s deletes from %s to %s", user, key, end)
                     .isEqualTo(expected);
             outcomes.add(expected);

@@ -4,7 +4,7 @@ import static dev.cetera.lab.interop.mixed.MixedCluster.CETERA;
 
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -15,17 +15,17 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("interop")
 class BootstrapInteropTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("dev.cetera.lab.interop.mixed.Releases#selected")
     void goAndCeteraBootstrapTogether(String release) throws Exception {
         Program go = Program.etcd(release);
         Program cetera = CETERA.withFlags("--initial-cluster-release=" + release);
-        Cluster cluster = Cluster.of(evidence.directory(), 3);
+        Cluster cluster = Cluster.of(scope.directory(), 3);
         // The majority elects the first leader, which sets the cluster version. Its kind alternates.
         Program majority = Releases.ALL.indexOf(release) % 2 == 0 ? go : cetera;
-        var mixed = MixedCluster.start(evidence, cluster, release, List.of(cetera, go, majority));
+        var mixed = MixedCluster.start(scope, cluster, release, List.of(cetera, go, majority));
 
         mixed.makeLeader(cluster.member(0));
         mixed.makeLeader(cluster.member(1));

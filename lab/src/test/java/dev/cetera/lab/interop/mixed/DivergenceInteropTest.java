@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -18,22 +18,22 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("interop")
 class DivergenceInteropTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     /// Each kind of peer reports its progress in another way.
     @ParameterizedTest(name = "{0}")
     @ValueSource(strings = {"etcd-3.3", "etcd-3.7", "cetera"})
-    void aMemberThatDiffersFromTheMajorityStopsServing(String kind) throws Exception {
+    void memberWithDivergedDataStopsServing(String kind) throws Exception {
         var peer = kind.equals("cetera") ? CETERA : Program.named(kind);
-        Path olderSnapshot = evidence.directory().resolve("older.db");
-        Path newerSnapshot = evidence.directory().resolve("newer.db");
-        try (var source = Member.create(evidence.directory(), "source").start(peer)) {
+        Path olderSnapshot = scope.directory().resolve("older.db");
+        Path newerSnapshot = scope.directory().resolve("newer.db");
+        try (var source = Member.create(scope.directory(), "source").start(peer)) {
             Tools.etcdctl(source, "put", "first", "1");
             Tools.etcdctl(source, "snapshot", "save", olderSnapshot.toString());
             Tools.etcdctl(source, "put", "second", "2");
             Tools.etcdctl(source, "snapshot", "save", newerSnapshot.toString());
         }
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 3));
+        var cluster = scope.closing(Cluster.of(scope.directory(), 3));
         var diverged = cluster.member(2);
         for (var member : cluster.members()) {
             Tools.restore(member == diverged ? olderSnapshot : newerSnapshot, cluster, member);
@@ -50,7 +50,7 @@ class DivergenceInteropTest {
         assertThat(diverged.get("/livez").statusCode()).isEqualTo(200);
         assertThatThrownBy(() -> Session.anonymous(cluster, diverged).keys())
                 .hasMessage("UNAVAILABLE: etcdserver: member has diverged from the cluster");
-        for (var member : cluster.others(diverged)) {
+        for (var member : cluster.membersExcept(diverged)) {
             member.awaitHealthy(Cluster.WAIT_TIMEOUT);
             assertThat(Session.anonymous(cluster, member).keys()).containsExactly("first", "second");
         }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -28,7 +28,7 @@ class DowngradeInteropTest {
     }
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     /// The leader lowers the cluster version and ends the downgrade. Its kind alternates, unless the full matrix is
     /// selected.
@@ -50,9 +50,9 @@ class DowngradeInteropTest {
         String target = Releases.previous(release);
         Program newer = Program.etcd(release);
         Program older = Program.etcd(target);
-        Cluster cluster = Cluster.of(evidence.directory(), 3);
+        Cluster cluster = Cluster.of(scope.directory(), 3);
         var mixed = MixedCluster.start(
-                evidence,
+                scope,
                 cluster,
                 release,
                 List.of(CETERA.withFlags("--initial-cluster-release=" + release), newer, newer));

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.ReferencePrograms;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -14,11 +14,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("interop")
 class GoClientInteropTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void theNewestGoClientPassesItsChecks() throws Exception {
-        Member member = evidence.closing(Member.create(evidence.directory(), "m1"))
+        Member member = scope.closing(Member.create(scope.directory(), "m1"))
                 .start(MixedCluster.CETERA, "--initial-cluster-release=latest");
         String client = ReferencePrograms.path("go-client", "go-client").toString();
 

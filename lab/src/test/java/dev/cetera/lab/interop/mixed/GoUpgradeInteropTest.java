@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("interop")
 class GoUpgradeInteropTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     static List<String> releases() {
         return Releases.isFullMatrix() ? Releases.selectedOf("3.4", "3.5", "3.6") : Releases.selectedOf("3.5");
@@ -35,9 +35,9 @@ class GoUpgradeInteropTest {
         String target = Releases.next(release);
         Program older = Program.etcd(release);
         Program newer = Program.etcd(target);
-        Cluster cluster = Cluster.of(evidence.directory(), 3);
+        Cluster cluster = Cluster.of(scope.directory(), 3);
         var mixed = MixedCluster.start(
-                evidence,
+                scope,
                 cluster,
                 release,
                 List.of(CETERA.withFlags("--initial-cluster-release=" + release), older, older));
@@ -47,7 +47,7 @@ class GoUpgradeInteropTest {
 
         mixed.replace(cluster.member(1), newer);
         mixed.makeLeader(cluster.member(0));
-        var output = evidence.directory().resolve("upgrade.txt");
+        var output = scope.directory().resolve("upgrade.txt");
         var upgradeProcess = new ProcessBuilder(upgrade)
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
@@ -77,8 +77,8 @@ class GoUpgradeInteropTest {
     void rollingRestartWithAutoUpgradeReleaseUpgrades36To37() throws Exception {
         Program older = Program.etcd("3.6");
         Program upgrading = CETERA.withEnvironment(Map.of("ETCD_AUTO_UPGRADE_RELEASE", "3.7"));
-        Cluster cluster = Cluster.of(evidence.directory(), 3);
-        var mixed = MixedCluster.start(evidence, cluster, "3.6", List.of(older, older, older));
+        Cluster cluster = Cluster.of(scope.directory(), 3);
+        var mixed = MixedCluster.start(scope, cluster, "3.6", List.of(older, older, older));
         mixed.expectCeteraRelease("3.7");
         mixed.replace(cluster.member(0), upgrading);
         mixed.replace(cluster.member(1), upgrading);

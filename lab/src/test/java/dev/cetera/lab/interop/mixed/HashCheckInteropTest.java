@@ -9,7 +9,7 @@ import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -33,7 +33,7 @@ class HashCheckInteropTest {
     };
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     static List<String> releases() {
         return Releases.selectedOf("3.5", "3.6", "3.7");
@@ -43,9 +43,9 @@ class HashCheckInteropTest {
     @MethodSource("releases")
     void compactionHashesRaiseNoAlarm(String release) throws Exception {
         Program go = Program.etcd(release);
-        Cluster cluster = Cluster.of(evidence.directory(), 3, release.equals("3.5") ? FLAGS_OF_3_5 : FLAGS);
+        Cluster cluster = Cluster.of(scope.directory(), 3, release.equals("3.5") ? FLAGS_OF_3_5 : FLAGS);
         var mixed = MixedCluster.start(
-                evidence, cluster, release, List.of(CETERA.withFlags("--initial-cluster-release=" + release), go, go));
+                scope, cluster, release, List.of(CETERA.withFlags("--initial-cluster-release=" + release), go, go));
         List<Member> leaders = List.of(cluster.member(1), cluster.member(0));
 
         for (Member leader : leaders) {

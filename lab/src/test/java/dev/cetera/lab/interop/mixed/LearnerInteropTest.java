@@ -12,7 +12,7 @@ import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -23,15 +23,15 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("interop")
 class LearnerInteropTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("dev.cetera.lab.interop.mixed.Releases#selected")
     void aLearnerOfEachKindIsAddedAndPromoted(String release) throws Exception {
         // The strict check would delay the second learner until all members have been connected for 5 s.
-        Cluster cluster = Cluster.of(evidence.directory(), 1, "--strict-reconfig-check=false");
+        Cluster cluster = Cluster.of(scope.directory(), 1, "--strict-reconfig-check=false");
         var mixed = MixedCluster.start(
-                evidence, cluster, release, List.of(CETERA.withFlags("--initial-cluster-release=" + release)));
+                scope, cluster, release, List.of(CETERA.withFlags("--initial-cluster-release=" + release)));
         Member initialMember = cluster.member(0);
 
         Member go = addAndPromote(mixed, "go", Program.etcd(release), initialMember);
@@ -57,7 +57,7 @@ class LearnerInteropTest {
         Member learner = cluster.addLearner(name, contact);
         long id = Requests.retry(cluster, () -> cluster.idOf(learner, contact));
         mixed.awaitListed(learner);
-        for (Member voter : cluster.others(learner)) {
+        for (Member voter : cluster.membersExcept(learner)) {
             assertThat(learners(cluster, voter))
                     .as("learners on %s", voter.name())
                     .containsExactly(id);

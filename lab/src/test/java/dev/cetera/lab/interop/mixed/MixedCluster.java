@@ -14,7 +14,7 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.Writers;
 import dev.cetera.lab.cluster.Writers.Pace;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import java.io.IOException;
@@ -45,7 +45,7 @@ final class MixedCluster {
             Pattern.compile("updated (?:the )?cluster version.*from\\W+(\\d\\.\\d)\\W+to\\W+(\\d\\.\\d)");
 
     /// The version of a new cluster until all of its members respond.
-    private static final String PROVISIONAL = "3.0";
+    private static final String PROVISIONAL_VERSION = "3.0";
 
     private final Cluster cluster;
     private final UserFixture users;
@@ -68,11 +68,10 @@ final class MixedCluster {
     }
 
     /// Starts the members of `cluster` as `programs`, and waits until the cluster version is `release`.
-    static MixedCluster start(Evidence evidence, Cluster cluster, String release, List<Program> programs)
+    static MixedCluster start(TestScope scope, Cluster cluster, String release, List<Program> programs)
             throws IOException {
-        evidence.closing(cluster).start(programs);
-        var mixed =
-                new MixedCluster(cluster, release, evidence.closing(Writers.start(cluster.members(), Pace.LIGHT, 1)));
+        scope.closing(cluster).start(programs);
+        var mixed = new MixedCluster(cluster, release, scope.closing(Writers.start(cluster.members(), Pace.LIGHT, 1)));
         mixed.awaitRelease(release);
         mixed.users.add(UserFixture.ROOT, cluster.member(0));
         mixed.addUserAndLease(cluster.member(0));
@@ -144,7 +143,7 @@ final class MixedCluster {
 
     /// Waits until every voter lists `added`. A joining member exits if the one that it asks does not.
     void awaitListed(Member added) {
-        for (Member member : cluster.others(added)) {
+        for (Member member : cluster.membersExcept(added)) {
             cluster.eventually(member.name() + " lists " + added.name(), () -> cluster.idOf(added, member) != 0);
         }
     }
@@ -237,7 +236,8 @@ final class MixedCluster {
     private void assertNoVersionChangeLogged(Member member) throws IOException {
         var changes = VERSION_CHANGE.matcher(member.logFrom(logOffsets.getOrDefault(member, 0L)));
         while (changes.find()) {
-            if (!changes.group(1).equals(PROVISIONAL) && !changes.group(2).equals(PROVISIONAL)) {
+            if (!changes.group(1).equals(PROVISIONAL_VERSION)
+                    && !changes.group(2).equals(PROVISIONAL_VERSION)) {
                 assertThat(changes.group(2))
                         .as("%s logged: %s", member.name(), changes.group())
                         .isEqualTo(release);

@@ -11,7 +11,7 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("interop")
 class ProxiesInteropTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private record Proxy(Process process, String endpoint) implements AutoCloseable {
         @Override
@@ -35,7 +35,7 @@ class ProxiesInteropTest {
 
     private Proxy start(String command, String readyLine, String... flags) throws IOException {
         var program = Program.underTest();
-        var log = evidence.directory().resolve(command + ".log");
+        var log = scope.directory().resolve(command + ".log");
         var commandLine = new ArrayList<>(program.command());
         String address;
         try (var port = Ports.reserve()) {
@@ -45,7 +45,7 @@ class ProxiesInteropTest {
         commandLine.addAll(List.of(flags));
         var builder = new ProcessBuilder(commandLine).redirectErrorStream(true).redirectOutput(log.toFile());
         builder.environment().putAll(program.environment());
-        var proxy = evidence.closing(new Proxy(builder.start(), "http://" + address));
+        var proxy = scope.closing(new Proxy(builder.start(), "http://" + address));
         await(readyLine, Cluster.WAIT_TIMEOUT, () -> Files.readString(log).contains(readyLine));
         return proxy;
     }
@@ -60,7 +60,7 @@ class ProxiesInteropTest {
     }
 
     private Member member(String name) throws IOException {
-        return evidence.closing(Member.create(evidence.directory(), name));
+        return scope.closing(Member.create(scope.directory(), name));
     }
 
     @Test

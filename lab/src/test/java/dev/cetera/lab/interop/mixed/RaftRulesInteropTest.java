@@ -12,7 +12,7 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.wal.Wal;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("interop")
 class RaftRulesInteropTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     static List<String> releases() {
         return Releases.isFullMatrix()
@@ -40,7 +40,7 @@ class RaftRulesInteropTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("releases")
     void aGoMemberElectsALearnerThatDoesNotKnowOfItsPromotion(String release) throws Exception {
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 1, "--strict-reconfig-check=false"));
+        var cluster = scope.closing(Cluster.of(scope.directory(), 1, "--strict-reconfig-check=false"));
         cluster.start(List.of(Program.etcd(release)));
         Member go = cluster.member(0);
         // Makes the promotion threshold of 90% of the log independent of the last entries.
@@ -94,8 +94,8 @@ class RaftRulesInteropTest {
     /// The Go member gets a delayed commit index, and a transfer that it may ignore.
     @ParameterizedTest(name = "{0}")
     @MethodSource("releases")
-    void aGoMemberSucceedsALeaderThatRemovesItself(String release) throws Exception {
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 2, "--strict-reconfig-check=false"));
+    void goMemberIsElectedAfterCeteraLeaderRemovesItself(String release) throws Exception {
+        var cluster = scope.closing(Cluster.of(scope.directory(), 2, "--strict-reconfig-check=false"));
         cluster.start(List.of(CETERA.withFlags("--initial-cluster-release=" + release), Program.etcd(release)));
         Member cetera = cluster.member(0);
         Member go = cluster.member(1);

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ class ReleaseChangeInteropTest {
     private static final String NO_STRICT_RECONFIG = "--strict-reconfig-check=false";
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     static List<Arguments> cases() {
         var cases = new ArrayList<Arguments>();
@@ -43,12 +43,12 @@ class ReleaseChangeInteropTest {
     @ParameterizedTest(name = "to {0}, with TLS and auth: {1}", allowZeroInvocations = true)
     @MethodSource("cases")
     void clusterUpgradesFrom32AndDowngradesTo33UnderWrites(String release, boolean secure) throws Exception {
-        var tls = secure ? MixedCluster.rootCertificate(evidence.directory()) : null;
+        var tls = secure ? MixedCluster.rootCertificate(scope.directory()) : null;
         var cluster = tls == null
-                ? Cluster.of(evidence.directory(), 3, NO_STRICT_RECONFIG)
-                : Cluster.withTls(tls, evidence.directory(), 3, NO_STRICT_RECONFIG);
+                ? Cluster.of(scope.directory(), 3, NO_STRICT_RECONFIG)
+                : Cluster.withTls(tls, scope.directory(), 3, NO_STRICT_RECONFIG);
         var oldest = Program.etcd("3.2");
-        var mixed = MixedCluster.start(evidence, cluster, "3.2", List.of(oldest, oldest, oldest));
+        var mixed = MixedCluster.start(scope, cluster, "3.2", List.of(oldest, oldest, oldest));
         var first = cluster.member(0);
         if (secure) {
             mixed.users().enableAuth(first);
@@ -62,7 +62,7 @@ class ReleaseChangeInteropTest {
 
         assertThat(Tools.run(Tools.ceteractlCommand(first, tls, "cluster", "upgrade", release)))
                 .endsWith("The cluster presents release " + release + ".\n");
-        handOver(mixed, release);
+        handDataDirsToEtcd(mixed, release);
         mixed.addUserAndLease(first);
         for (Member member : cluster.members()) {
             mixed.replace(member, CETERA);
@@ -70,17 +70,17 @@ class ReleaseChangeInteropTest {
 
         assertThat(Tools.run(Tools.ceteractlCommand(first, tls, "cluster", "downgrade", "3.3")))
                 .endsWith("The cluster presents release 3.3.\n");
-        handOver(mixed, "3.3");
+        handDataDirsToEtcd(mixed, "3.3");
         mixed.verify();
     }
 
     /// Lets a new etcd member join, and hands every directory to etcd. The first one is handed over at once, after a
     /// `kill -9`, so that it holds only what was durable when the command returned.
-    private static void handOver(MixedCluster mixed, String release) throws Exception {
+    private static void handDataDirsToEtcd(MixedCluster mixed, String release) throws Exception {
         var cluster = mixed.cluster();
         var etcd = Program.etcd(release);
         var leader = cluster.leader();
-        var killed = cluster.others(leader).getFirst();
+        var killed = cluster.membersExcept(leader).getFirst();
         killed.kill();
         killed.start(etcd);
         mixed.awaitRelease(release);
@@ -94,7 +94,7 @@ class ReleaseChangeInteropTest {
         cluster.remove(joiner, leader);
         joiner.kill();
 
-        for (Member member : cluster.others(killed)) {
+        for (Member member : cluster.membersExcept(killed)) {
             mixed.replace(member, etcd);
         }
         mixed.verifyLeasesAndUsers(leader);
@@ -102,8 +102,7 @@ class ReleaseChangeInteropTest {
 
     @Test
     void commandsInUpgradingDocRun() throws Exception {
-        var member =
-                evidence.closing(Member.create(evidence.directory(), "member")).start(CETERA);
+        var member = scope.closing(Member.create(scope.directory(), "member")).start(CETERA);
         var commands = Files.readAllLines(Program.repository().resolve("docs/upgrading.md")).stream()
                 .filter(line -> line.startsWith("ceteractl "))
                 .map(line -> line.replaceFirst("\\s+#.*", ""))
@@ -111,9 +110,7 @@ class ReleaseChangeInteropTest {
         var versions = new ArrayList<String>();
         for (String command : commands) {
             var arguments = command.substring("ceteractl ".length())
-                    .replace(
-                            "backup.db",
-                            evidence.directory().resolve("backup.db").toString())
+                    .replace("backup.db", scope.directory().resolve("backup.db").toString())
                     .split(" ");
             Tools.run(Tools.ceteractlCommand(member, null, arguments));
             addIfNew(versions, member);

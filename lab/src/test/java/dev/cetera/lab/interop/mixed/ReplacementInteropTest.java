@@ -10,7 +10,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.VerifyingWatcher;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -47,7 +47,7 @@ class ReplacementInteropTest {
             Map.of("3.5", Variant.KILL, "3.6", Variant.TLS_AND_AUTH, "3.7", Variant.PLAIN);
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private int joinerCount;
 
@@ -70,7 +70,7 @@ class ReplacementInteropTest {
     void goMembersAreReplacedByCeteraAndBack(String release, Variant variant) throws Exception {
         Program go = Program.etcd(release);
         Cluster cluster = newCluster(variant);
-        var mixed = MixedCluster.start(evidence, cluster, release, List.of(go, go, go));
+        var mixed = MixedCluster.start(scope, cluster, release, List.of(go, go, go));
         Member first = cluster.member(0);
         Member second = cluster.member(1);
         Member third = cluster.member(2);
@@ -79,7 +79,7 @@ class ReplacementInteropTest {
         }
         cluster.connection(cluster.leader()).putAll(BACKLOG, ReplacementInteropTest::backlogPut);
         // An open watch delays a Go member's graceful stop by 7 s.
-        var watcher = variant == Variant.KILL ? evidence.closing(VerifyingWatcher.start(cluster.members(), 0)) : null;
+        var watcher = variant == Variant.KILL ? scope.closing(VerifyingWatcher.start(cluster.members(), 0)) : null;
 
         replace(mixed, first, CETERA, variant);
         sendSnapshotToNewMember(mixed, second, CETERA, variant);
@@ -114,10 +114,10 @@ class ReplacementInteropTest {
 
     private Cluster newCluster(Variant variant) throws Exception {
         if (variant != Variant.TLS_AND_AUTH) {
-            return Cluster.of(evidence.directory(), 3, FLAGS);
+            return Cluster.of(scope.directory(), 3, FLAGS);
         }
-        var tls = MixedCluster.rootCertificate(evidence.directory());
-        return Cluster.withTls(tls, evidence.directory(), 3, FLAGS);
+        var tls = MixedCluster.rootCertificate(scope.directory());
+        return Cluster.withTls(tls, scope.directory(), 3, FLAGS);
     }
 
     private static PutRequest backlogPut(long number) {

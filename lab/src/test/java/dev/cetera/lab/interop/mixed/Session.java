@@ -91,7 +91,7 @@ record Session(Cluster cluster, Member member, String token) {
     }
 
     /// Runs a transaction that puts a key and has one more operation.
-    void putWith(String key, RequestOp.Builder operation) {
+    void putInTxnWith(String key, RequestOp.Builder operation) {
         var put = RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(bytes(key)));
         kv().txn(TxnRequest.newBuilder().addSuccess(put).addSuccess(operation).build());
     }

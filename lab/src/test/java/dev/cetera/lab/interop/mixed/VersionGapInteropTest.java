@@ -12,7 +12,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -31,10 +31,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("interop")
 class VersionGapInteropTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private Cluster newCluster() throws Exception {
-        return evidence.closing(Cluster.of(evidence.directory(), 3, "--bcrypt-cost=4"));
+        return scope.closing(Cluster.of(scope.directory(), 3, "--bcrypt-cost=4"));
     }
 
     /// Starts two of the three initial members, which leaves the cluster at the provisional version.
@@ -81,7 +81,7 @@ class VersionGapInteropTest {
     }
 
     @Test
-    void aTakeoverAtTheProvisionalVersionKeepsTheRelease() throws Exception {
+    void goDataDirAtProvisionalClusterVersionKeepsItsRelease() throws Exception {
         var cluster = newCluster();
         var go = Program.etcd("3.7");
         startTwo(cluster, go);
@@ -101,8 +101,8 @@ class VersionGapInteropTest {
     @CsvSource({"3.5, 3.6, false", "3.5, 3.7, true", "3.4, 3.7, false"})
     void anOlderBackupIsRestoredBesideNewerGoMembers(String backupRelease, String release, boolean ceteraLeads)
             throws Exception {
-        Path backup = evidence.directory().resolve("backup.db");
-        try (var source = Member.create(evidence.directory(), "source").start(Program.etcd(backupRelease))) {
+        Path backup = scope.directory().resolve("backup.db");
+        try (var source = Member.create(scope.directory(), "source").start(Program.etcd(backupRelease))) {
             Tools.etcdctl(source, "put", "colour", "green");
             Await.await(
                     "the source has a version",
@@ -152,8 +152,8 @@ class VersionGapInteropTest {
                 RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(bytes("/other")));
         var nested =
                 RequestOp.newBuilder().setRequestTxn(TxnRequest.newBuilder().addSuccess(forbidden));
-        assertThatThrownBy(() -> app.putWith("/app/denied", forbidden)).hasMessageContaining("permission denied");
-        assertThatThrownBy(() -> app.putWith("/app/denied", nested)).hasMessageContaining("permission denied");
+        assertThatThrownBy(() -> app.putInTxnWith("/app/denied", forbidden)).hasMessageContaining("permission denied");
+        assertThatThrownBy(() -> app.putInTxnWith("/app/denied", nested)).hasMessageContaining("permission denied");
         app.put("/app/permitted");
 
         for (var member : cluster.members()) {

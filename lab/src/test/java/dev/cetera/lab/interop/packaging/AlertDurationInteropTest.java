@@ -3,7 +3,7 @@ package dev.cetera.lab.interop.packaging;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.nio.file.Files;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("interop")
 class AlertDurationInteropTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void eachAlertFiresForAFaultFromTheFirstScrapeAndLastsUntilItEnds() throws Exception {
@@ -89,6 +89,6 @@ class AlertDurationInteropTest {
         var rules = Files.readString(Program.repository().resolve("packaging/helm/cetera/monitoring/alerts.yaml"));
         assertThat(Pattern.compile("- alert: (\\w+)").matcher(rules).results().map(match -> match.group(1)))
                 .containsExactlyInAnyOrderElementsOf(cases.alerts());
-        cases.run(evidence.directory(), rules);
+        cases.run(scope.directory(), rules);
     }
 }

@@ -3,7 +3,7 @@ package dev.cetera.lab.interop.packaging;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import dev.cetera.version.Releases;
@@ -28,13 +28,13 @@ class ArchiveInteropTest {
             + " env PATH='" + HOME + "/bin:/usr/bin' bash -euc \"$1\"";
 
     @RegisterExtension
-    static final Evidence EVIDENCE = new Evidence();
+    static final TestScope SCOPE = new TestScope();
 
     private static Sandbox sandbox;
 
     @BeforeAll
     static void unpack() throws Exception {
-        sandbox = EVIDENCE.closing(new Sandbox(EVIDENCE.directory()));
+        sandbox = SCOPE.closing(new Sandbox(SCOPE.directory()));
         sandbox.run("""
                 mkdir -p "${2%/*}"
                 tar -C "${2%/*}" -xf "$1"
@@ -117,7 +117,7 @@ class ArchiveInteropTest {
 
     @Test
     void bundledRuntimeHasTheModulesForTlsPprofAndDns() throws Exception {
-        new TestCa(EVIDENCE.directory(), "ca").sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
+        new TestCa(SCOPE.directory(), "ca").sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
         sandbox.run("install -o nobody /shared/{ca.pem,member.pem,member.key} /srv/work; mkdir -m 777 /srv/work/tmp");
         var member = sandbox.start(AS_NOBODY, """
                 CETERA_JAVA_OPTS=-Djava.io.tmpdir=tmp exec cetera --data-dir tls --enable-pprof \

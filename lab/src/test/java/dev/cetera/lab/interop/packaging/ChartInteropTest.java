@@ -9,7 +9,7 @@ import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import dev.cetera.version.Releases;
@@ -44,12 +44,12 @@ class ChartInteropTest {
                  {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}]}}""";
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     /// @param line arguments separated by spaces, in which CHART stands for the packaged chart
     private Job helm(String line) throws Exception {
         var chart = Packages.file(".tgz").toString();
-        var home = evidence.directory();
+        var home = scope.directory();
         var helm = ReferencePrograms.path("helm", "helm").toString();
         var command =
                 new ArrayList<>(List.of("env", "-i", "HOME=" + home, "KUBECONFIG=" + home.resolve("kubeconfig"), helm));
@@ -119,14 +119,14 @@ class ChartInteropTest {
     }
 
     private ApiServer apiServer() throws Exception {
-        var ca = new TestCa(evidence.directory(), "ca");
+        var ca = new TestCa(scope.directory(), "ca");
         var memberCertificate = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
         var tls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
-        var store = evidence.closing(Cluster.withTls(tls, evidence.directory(), 1));
+        var store = scope.closing(Cluster.withTls(tls, scope.directory(), 1));
         store.start(List.of(Program.etcd("3.6")));
-        var api = evidence.closing(
-                new ApiServer(evidence.directory(), tls, store.member(0).endpoint()));
-        Files.writeString(evidence.directory().resolve("kubeconfig"), api.kubeconfig());
+        var api = scope.closing(
+                new ApiServer(scope.directory(), tls, store.member(0).endpoint()));
+        Files.writeString(scope.directory().resolve("kubeconfig"), api.kubeconfig());
         api.awaitReady();
         return api;
     }
@@ -137,8 +137,8 @@ class ChartInteropTest {
         var config = render("configmap", "");
         var spec = Yaml.get(statefulSet, "spec.template.spec.containers.0");
         var domain = Yaml.text(statefulSet, "spec.serviceName") + ".prod.svc.cluster.local";
-        var sandbox = Container.prepare(evidence.closing(new Sandbox(evidence.directory())));
-        new TestCa(evidence.directory(), "ca").sign("tls", CertificateSpec.of("member", "DNS:*." + domain));
+        var sandbox = Container.prepare(scope.closing(new Sandbox(scope.directory())));
+        new TestCa(scope.directory(), "ca").sign("tls", CertificateSpec.of("member", "DNS:*." + domain));
         sandbox.run(
                 "cd /shared; install -D -t /srv/secret tls.key; install tls.pem /srv/secret/tls.crt; install ca.pem /srv/secret/ca.crt");
         var limits = Yaml.get(render("limits", ""), "data").getAsJsonObject().get("limits.yaml");

@@ -7,7 +7,7 @@ import com.google.gson.JsonElement;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.limits.LimitsFile;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,14 +27,14 @@ class ChartMonitoringInteropTest {
     private static final String ENABLE_RULES = "--set=serviceMonitor.enabled=true,prometheusRule.enabled=true";
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private Job helm(String... arguments) throws Exception {
         var helm = ReferencePrograms.path("helm", "helm").toString();
-        var command = new ArrayList<>(List.of("env", "-i", "HOME=" + evidence.directory(), helm));
+        var command = new ArrayList<>(List.of("env", "-i", "HOME=" + scope.directory(), helm));
         command.addAll(List.of("template", "db", CHART.toString(), "--namespace=prod"));
         command.addAll(List.of(arguments));
-        return new Job(evidence.directory(), command);
+        return new Job(scope.directory(), command);
     }
 
     private JsonElement render(String template, String setting) throws Exception {
@@ -61,9 +61,9 @@ class ChartMonitoringInteropTest {
             assertThat(Yaml.text(rule, "expr")).doesNotContainPattern(unscoped);
             assertThat(Yaml.text(rule, "annotations.runbook_url")).startsWith("https://a.invalid/docs/");
         });
-        var file = Files.writeString(evidence.directory().resolve("rules.json"), spec.toString());
+        var file = Files.writeString(scope.directory().resolve("rules.json"), spec.toString());
         var promtool = ReferencePrograms.path("promtool", "promtool").toString();
-        assertThat(Job.run(evidence.directory(), promtool, "check", "rules", file.toString()))
+        assertThat(Job.run(scope.directory(), promtool, "check", "rules", file.toString()))
                 .contains("SUCCESS");
 
         var jobLabel = Yaml.text(render("servicemonitor", ENABLE_RULES), "spec.jobLabel");
@@ -79,7 +79,7 @@ class ChartMonitoringInteropTest {
         cases.addLastingFault("CeteraMembersDown", "up{namespace='prod',job='db-cetera-etcd'} _ 1");
         cases.addLastingFault(
                 "CeteraBackupRecorderDown", "cetera_backup_revision{namespace='prod',job='db-cetera-backup'} _ 1");
-        cases.run(evidence.directory(), rules.toString());
+        cases.run(scope.directory(), rules.toString());
 
         assertThat(render("prometheusrule", ENABLE_RULES).toString()).doesNotContain("absent(cetera_backup");
     }
@@ -99,7 +99,7 @@ class ChartMonitoringInteropTest {
                 "{prefix: /a/, max-keys: 1}, {prefix: /a/, max-keys: 2}"
             })
     void helmRefusesTheLimitsThatAMemberRefuses(String entries) throws Exception {
-        var values = Files.writeString(evidence.directory().resolve("values.yaml"), "limits: [" + entries + "]");
+        var values = Files.writeString(scope.directory().resolve("values.yaml"), "limits: [" + entries + "]");
 
         assertThatThrownBy(() -> LimitsFile.load(values)).hasMessageContaining("line 1");
         var result = helm("--values=" + values);
@@ -109,7 +109,7 @@ class ChartMonitoringInteropTest {
 
     @Test
     void aMemberLoadsTheLimitsThatHelmAccepts() throws Exception {
-        var values = Files.writeString(evidence.directory().resolve("values.yaml"), """
+        var values = Files.writeString(scope.directory().resolve("values.yaml"), """
                 limits:
                   - {prefix: "", max-bytes: 1.5 GB, max-keys: 100000000000}
                   - {address: "::1", user: a, prefix: "1", read-bytes-per-second: 1024, writes-per-second: "0"}
@@ -135,12 +135,7 @@ class ChartMonitoringInteropTest {
                 .hasSize(3)
                 .allMatch(reference -> reference.contains("\"optional\":true"));
         assertThat(Job.run(
-                        evidence.directory(),
-                        "env",
-                        "-i",
-                        "/bin/bash",
-                        "-ec",
-                        Yaml.text(pod, "containers.0.command.2")))
+                        scope.directory(), "env", "-i", "/bin/bash", "-ec", Yaml.text(pod, "containers.0.command.2")))
                 .isEmpty();
     }
 
@@ -159,7 +154,7 @@ class ChartMonitoringInteropTest {
 
     @Test
     void limitsReachTheMembersWithoutAChangeOfTheirPods() throws Exception {
-        var values = "--values=" + Files.writeString(evidence.directory().resolve("values.yaml"), """
+        var values = "--values=" + Files.writeString(scope.directory().resolve("values.yaml"), """
                 limits:
                   - {prefix: /registry/events/, max-bytes: 200MiB, max-keys: 10000000}
                 """);

@@ -12,7 +12,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Minio;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.Ceteractl;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import java.nio.file.Files;
@@ -44,7 +44,7 @@ class ChartOperationsInteropTest {
                  {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}]}}""";
 
     @RegisterExtension
-    static final Evidence EVIDENCE = new Evidence();
+    static final TestScope SCOPE = new TestScope();
 
     private static ControlPlane controlPlane;
     private static Kubelet kubelet;
@@ -57,8 +57,8 @@ class ChartOperationsInteropTest {
 
     @BeforeAll
     static void startKubernetes() throws Exception {
-        controlPlane = new ControlPlane(EVIDENCE);
-        kubelet = EVIDENCE.closing(new Kubelet(controlPlane, EVIDENCE.directory()));
+        controlPlane = new ControlPlane(SCOPE);
+        kubelet = SCOPE.closing(new Kubelet(controlPlane, SCOPE.directory()));
     }
 
     @AfterEach
@@ -73,7 +73,7 @@ class ChartOperationsInteropTest {
     @Test
     void releaseFromThePreviousChartUpgradesScalesAndHeals() throws Exception {
         createNamespace("cetera-a");
-        var previousChart = EVIDENCE.directory().resolve("first.tgz");
+        var previousChart = SCOPE.directory().resolve("first.tgz");
         try (var in = requireNonNull(getClass().getResourceAsStream("chart-6b7a59f8.tgz"))) {
             Files.copy(in, previousChart);
         }
@@ -97,7 +97,7 @@ class ChartOperationsInteropTest {
         assertThat(memberIds(5)).containsAll(ids);
         helm(upgrade + "replicaCount=3").result();
         assertThat(memberIds(3)).isEqualTo(ids);
-        assertThat(names("persistentvolumeclaims")).containsExactly(claim(0), claim(1), claim(2));
+        assertThat(names("persistentvolumeclaims")).containsExactly(pvcName(0), pvcName(1), pvcName(2));
         assertThat(kubelet.starts()).doesNotContain(pod(0), pod(1), pod(2));
         assertThat(kubelet.minReady()).isEqualTo(3);
 
@@ -119,13 +119,13 @@ class ChartOperationsInteropTest {
     @Test
     void helmReleaseWithClusterCaIsBackedUpAndScalesDown() throws Exception {
         createNamespace("cetera-c");
-        var file = EVIDENCE.directory().resolve("cluster.pem");
-        var client = EVIDENCE.directory().resolve("alice");
+        var file = SCOPE.directory().resolve("cluster.pem");
+        var client = SCOPE.directory().resolve("alice");
         Ceteractl.OFFLINE.runOk("ca init " + file);
         Ceteractl.OFFLINE.runOk("ca issue " + file + " alice --output-dir=" + client);
         createSecret("ca", Map.of("cluster.pem", Files.readString(file)));
-        var store = EVIDENCE.closing(
-                        new Minio(Files.createDirectory(EVIDENCE.directory().resolve("store-c"))))
+        var store = SCOPE.closing(
+                        new Minio(Files.createDirectory(SCOPE.directory().resolve("store-c"))))
                 .start();
         createSecret("s3", store.environment());
         var backup = Minio.BUCKET + "/cluster-ca";
@@ -156,8 +156,8 @@ class ChartOperationsInteropTest {
     @Test
     void helmReleaseWithCertManagerIsBackedUpAndRestored() throws Exception {
         createNamespace("cetera-b");
-        var store = EVIDENCE.closing(new Minio(EVIDENCE.directory())).start();
-        var key = AgeKeyFile.create(EVIDENCE.directory().resolve("key.txt"));
+        var store = SCOPE.closing(new Minio(SCOPE.directory())).start();
+        var key = AgeKeyFile.create(SCOPE.directory().resolve("key.txt"));
         createSecret("s3", store.environment());
         createSecret("identity", Map.of("key.txt", Files.readString(key.file())));
         var backup = Minio.BUCKET + "/chart";
@@ -176,9 +176,9 @@ class ChartOperationsInteropTest {
 
         uninstall();
         var restore = install + ",replicaCount=2,restore.from=" + backup + WAIT_FLAGS;
-        assertThat(helmError(restore)).contains("the volume claims " + claim(0) + ", " + claim(1) + " exist");
-        delete("persistentvolumeclaims/" + claim(0));
-        delete("persistentvolumeclaims/" + claim(1));
+        assertThat(helmError(restore)).contains("the volume claims " + pvcName(0) + ", " + pvcName(1) + " exist");
+        delete("persistentvolumeclaims/" + pvcName(0));
+        delete("persistentvolumeclaims/" + pvcName(1));
         await("no claims", TIMEOUT, () -> names("persistentvolumeclaims").isEmpty());
         helm(restore + " --set=restore.identitySecretName=identity").result();
         assertThat(ctl("get key")).isEqualTo("key\nrecorded");
@@ -191,7 +191,7 @@ class ChartOperationsInteropTest {
         helm("rollback RELEASE 1" + WAIT_FLAGS).result();
         assertThat(memberIds(2)).isEqualTo(ids);
         await("the end of the last pod", TIMEOUT, () -> !names("pods").contains(pod(2)));
-        assertThat(names("persistentvolumeclaims")).contains(claim(2));
+        assertThat(names("persistentvolumeclaims")).contains(pvcName(2));
         helm(scaleUp).result();
 
         ctl("put key later");
@@ -227,7 +227,7 @@ class ChartOperationsInteropTest {
         return release + "-" + ordinal;
     }
 
-    private String claim(int ordinal) {
+    private String pvcName(int ordinal) {
         return "data-" + pod(ordinal);
     }
 
@@ -264,7 +264,7 @@ class ChartOperationsInteropTest {
     private void loseVolume(int ordinal) throws Exception {
         var path = path("pods/" + pod(ordinal));
         var uid = Yaml.text(controlPlane.get(path).orElseThrow(), "metadata.uid");
-        delete("persistentvolumeclaims/" + claim(ordinal));
+        delete("persistentvolumeclaims/" + pvcName(ordinal));
         delete("pods/" + pod(ordinal));
         await(
                 "the end of " + pod(ordinal),
@@ -345,7 +345,7 @@ class ChartOperationsInteropTest {
                 .isTrue();
         assertThat(Yaml.texts(leaf, "spec.usages")).contains("server auth", "client auth");
 
-        Path directory = Files.createDirectory(EVIDENCE.directory().resolve(side + "-certificates"));
+        Path directory = Files.createDirectory(SCOPE.directory().resolve(side + "-certificates"));
         var issuerCa = new TestCa(directory, Yaml.text(ca, "spec.commonName"));
         var names = Yaml.texts(leaf, "spec.dnsNames").stream()
                 .map(name -> "DNS:" + name)

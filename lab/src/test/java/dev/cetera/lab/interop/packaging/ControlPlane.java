@@ -8,7 +8,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import java.io.IOException;
@@ -38,21 +38,21 @@ final class ControlPlane {
     private final String url;
     private final String token;
 
-    /// Starts the processes, which `evidence` ends.
-    ControlPlane(Evidence evidence) throws IOException, GeneralSecurityException {
-        directory = Files.createDirectory(evidence.directory().resolve("control-plane"));
+    /// Starts the processes, which `scope` ends.
+    ControlPlane(TestScope scope) throws IOException, GeneralSecurityException {
+        directory = Files.createDirectory(scope.directory().resolve("control-plane"));
         var ca = new TestCa(directory, "ca");
         var serverCertificate = ca.sign("server", CertificateSpec.of("server", "IP:127.0.0.1"));
         var tls = new ClusterTls(ca.file(), serverCertificate.certificate(), serverCertificate.key());
-        var store = evidence.closing(Cluster.withTls(tls, directory, 1));
+        var store = scope.closing(Cluster.withTls(tls, directory, 1));
         store.start(List.of(Program.etcd("3.6")));
-        var api = evidence.closing(new ApiServer(directory, tls, store.member(0).endpoint()));
+        var api = scope.closing(new ApiServer(directory, tls, store.member(0).endpoint()));
         kubeconfig = Files.writeString(directory.resolve("kubeconfig"), api.kubeconfig());
         var config = Yaml.parse(api.kubeconfig());
         url = Yaml.text(config, "clusters.0.cluster.server");
         token = Yaml.text(config, "users.0.user.token");
         http = HttpClient.newBuilder().sslContext(sslContextTrusting(ca)).build();
-        var _ = evidence.<AutoCloseable>closing(http::shutdownNow);
+        var _ = scope.<AutoCloseable>closing(http::shutdownNow);
         api.awaitReady();
 
         var manager = new Job(
@@ -64,7 +64,7 @@ final class ControlPlane {
                         "--controllers=" + CONTROLLERS,
                         "--leader-elect=false",
                         "--secure-port=0"));
-        var _ = evidence.<AutoCloseable>closing(manager::kill);
+        var _ = scope.<AutoCloseable>closing(manager::kill);
     }
 
     private static SSLContext sslContextTrusting(TestCa ca) throws IOException, GeneralSecurityException {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.AgeKeyFile;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.version.Releases;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -34,12 +34,12 @@ class DebianInteropTest {
             """;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @Test
     void lintianFindsNoErrorOrWarning() throws Exception {
         var deb = Packages.file(".deb").toString();
-        assertThat(Job.run(evidence.directory(), "lintian", "--allow-root", "--fail-on", "error,warning", deb))
+        assertThat(Job.run(scope.directory(), "lintian", "--allow-root", "--fail-on", "error,warning", deb))
                 .doesNotContain("E: ", "W: ");
     }
 
@@ -77,7 +77,7 @@ class DebianInteropTest {
                 .isEmpty();
         sandbox.run("systemd-analyze security --offline=true --threshold=20 cetera-backup.service");
         assertThat(sandbox.run("stat -c '%U %a' /etc/default/cetera-backup")).isEqualTo("root 600");
-        var key = AgeKeyFile.create(evidence.directory().resolve("key.txt"));
+        var key = AgeKeyFile.create(scope.directory().resolve("key.txt"));
         sandbox.run(
                 "echo \"BACKUP_ARGS='--encrypt-to=$1 --retention=1h'\" >>/etc/default/cetera-backup", key.recipient());
         start(sandbox, "cetera");
@@ -138,7 +138,7 @@ class DebianInteropTest {
     }
 
     private Sandbox newSandboxWithPackage() throws Exception {
-        var sandbox = evidence.closing(new Sandbox(evidence.directory()));
+        var sandbox = scope.closing(new Sandbox(scope.directory()));
         install(sandbox);
         return sandbox;
     }

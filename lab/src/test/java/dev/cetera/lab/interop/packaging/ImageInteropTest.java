@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.testkit.Await;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import dev.cetera.version.Releases;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,13 +43,13 @@ class ImageInteropTest {
             """;
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     private Sandbox sandbox;
 
     @BeforeEach
     void unpack() throws Exception {
-        sandbox = Container.prepare(evidence.closing(new Sandbox(evidence.directory())));
+        sandbox = Container.prepare(scope.closing(new Sandbox(scope.directory())));
     }
 
     /// The member reads the limit as in a container, but the kernel does not enforce it: the test leaves the machine's
@@ -98,7 +98,7 @@ class ImageInteropTest {
     void runsTheManifestThatKubeadmWrites() throws Exception {
         Files.copy(
                 ReferencePrograms.path("kubernetes-server", "kubeadm"),
-                evidence.directory().resolve("kubeadm"));
+                scope.directory().resolve("kubeadm"));
         var pod = Yaml.parse(sandbox.run("""
                 cat >/srv/kubeadm.yaml <<END
                 apiVersion: kubeadm.k8s.io/v1beta4
@@ -140,7 +140,7 @@ class ImageInteropTest {
     void theServicesOfTheComposeFileFormACluster() throws Exception {
         var compose = ReferencePrograms.path("docker-compose", "docker-compose").toString();
         var file = Packages.file("compose.yaml").toString();
-        var project = Yaml.parse(Job.run(evidence.directory(), compose, "--file", file, "config", "--format", "json"));
+        var project = Yaml.parse(Job.run(scope.directory(), compose, "--file", file, "config", "--format", "json"));
         var image = sandbox.run("jq -r '.[0].RepoTags[0]' /srv/layout/manifest.json");
 
         var containers = new ArrayList<Container>();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -14,14 +14,14 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("interop")
 final class V2BytesInteropTest {
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @AutoClose
     private final V2Http http = new V2Http();
 
     @Test
     void v2ReplayComparesNonUtf8KeysAndValuesAsBytes() throws Exception {
-        var member = evidence.closing(Member.create(evidence.directory(), "member"));
+        var member = scope.closing(Member.create(scope.directory(), "member"));
         member.start(Program.etcd("3.3"));
         assertThat(put(member, "k", "value=%ff%fd")).isEqualTo(201);
         assertThat(put(member, "k", "value=swapped&prevValue=%ff%fe")).isEqualTo(412);

@@ -9,7 +9,7 @@ import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.testkit.Evidence;
+import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
@@ -35,14 +35,14 @@ final class V2UpgradeInteropTest {
     private static final String LIST_ALL_PATH = "/v2/keys?recursive=true&sorted=true&quorum=true";
 
     @RegisterExtension
-    final Evidence evidence = new Evidence();
+    final TestScope scope = new TestScope();
 
     @AutoClose
     private final V2Http http = new V2Http();
 
     @Test
     void keysSurviveARollingUpgradeUnderV2Load() throws Exception {
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 3, "--snapshot-count=50"))
+        var cluster = scope.closing(Cluster.of(scope.directory(), 3, "--snapshot-count=50"))
                 .start(Collections.nCopies(3, Program.etcd("3.2")));
         var members = List.copyOf(cluster.members());
         put(members.getFirst(), "/v2/auth/users/root", "{\"user\":\"root\",\"password\":\"p\"}");
@@ -99,7 +99,7 @@ final class V2UpgradeInteropTest {
                                 .get("success")
                                 .getAsLong()
                         > 0);
-        var follower = cluster.others(leader).getFirst();
+        var follower = cluster.membersExcept(leader).getFirst();
         assertThat(follower.get("/v2/stats/leader").statusCode()).isEqualTo(403);
         assertThat(follower.get("/v2/stats/self").body())
                 .containsPattern("StateFollower.*\"recvAppendRequestCnt\":[1-9]");
@@ -133,7 +133,7 @@ final class V2UpgradeInteropTest {
     /// Cetera receives the data as a snapshot from etcd 3.2, loads it from etcd's files, and sends it to etcd 3.3.
     @Test
     void membersCatchUpWithMoreThan50MegabytesOfV2Data() throws Exception {
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 1, "--snapshot-count=5200"))
+        var cluster = scope.closing(Cluster.of(scope.directory(), 1, "--snapshot-count=5200"))
                 .start(List.of(Program.etcd("3.2")));
         var first = cluster.member(0);
         for (int i = 0; i < LARGE_VALUES; i++) {

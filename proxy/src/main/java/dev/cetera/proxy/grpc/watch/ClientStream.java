@@ -136,7 +136,7 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
 
     /// Called when a member has established the watcher's upstream watch. Sends the `created` response, unless
     /// already sent.
-    void confirm(Watcher watcher, ResponseHeader header) {
+    void confirmCreated(Watcher watcher, ResponseHeader header) {
         if (!watcher.created) {
             watcher.created = true;
             watcher.startAfter(header);

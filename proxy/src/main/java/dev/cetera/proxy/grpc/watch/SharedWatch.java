@@ -99,7 +99,7 @@ final class SharedWatch {
         watchers.add(watcher);
         lowestPosition = Math.min(lowestPosition, watcher.position);
         if (header != null) {
-            watcher.stream.confirm(watcher, coalescer.header());
+            watcher.stream.confirmCreated(watcher, coalescer.header());
         }
         if (watcher.stream.awaitsProgress(watcher)) {
             requestProgress(watcher);
@@ -203,7 +203,7 @@ final class SharedWatch {
         }
         boolean allCaughtUp = true;
         for (var watcher : watchers) {
-            watcher.stream.confirm(watcher, createdHeader);
+            watcher.stream.confirmCreated(watcher, createdHeader);
             allCaughtUp &= watcher.position > createdHeader.getRevision();
         }
         sendProgressRequest();

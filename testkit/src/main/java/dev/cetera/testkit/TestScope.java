@@ -22,13 +22,13 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 /// Provides a test's temporary directory and closes its resources. If the test fails, the directory is kept, a thread
 /// dump is added to it, and its path is printed to standard error. Otherwise it is deleted.
 ///
-/// Register it per test: `@RegisterExtension final Evidence evidence = new Evidence();`
+/// Register it per test: `@RegisterExtension final TestScope scope = new TestScope();`
 ///
 /// In a static field it is shared by all tests of the class. Resources are then closed after the last test, and the
 /// directory is kept if any test failed.
 ///
 /// Confined to the test's thread.
-public final class Evidence implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {
+public final class TestScope implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
     private @Nullable Path directory;
     private boolean classScoped;
