@@ -350,7 +350,7 @@ final class FakeMember implements AutoCloseable {
 
         @Override
         public void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> responseObserver) {
-            var _ = blockedRevocations
+            var unused = blockedRevocations
                     .getOrDefault(request.getID(), CompletableFuture.allOf())
                     .thenRun(() -> {
                         responseObserver.onNext(LeaseRevokeResponse.newBuilder()
