@@ -144,8 +144,7 @@ final class WarmUp {
     }
 
     private void checkHeap() {
-        var runtime = Runtime.getRuntime();
-        if (HeapPlan.CURRENT.heapBytes() - runtime.totalMemory() + runtime.freeMemory() < limits.freeHeapBytes()) {
+        if (HeapPlan.CURRENT.unusedBytes() < limits.freeHeapBytes()) {
             stop("less than " + (limits.freeHeapBytes() >> 20) + " MiB of heap is free");
         }
     }
