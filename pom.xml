@@ -18,10 +18,7 @@
     </license>
   </licenses>
 
-  <!-- Dependency direction (docs/architecture.md): api, compat and raft are leaves; storage -> raft; state -> storage, api, compat;
-       server -> state; client -> api; console -> client; ctl -> console, state; proxy -> server, client; launcher -> proxy;
-       junit -> client, and the jars of launcher; spring-boot-starter -> client; testkit knows nothing of Cetera; lab -> everything.
-       A reversed arrow is a cycle and fails here. -->
+  <!-- docs/architecture.md shows which module depends on which. -->
   <modules>
     <module>testkit</module>
     <module>api</module>
@@ -45,6 +42,8 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-22T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
+    <!-- The JUnit tags of the tests to run. The profiles at the end select the other tiers (docs/testing.md). -->
+    <cetera.test.tags>none()</cetera.test.tags>
     <!-- Most modules' tests run too briefly for C2 to pay off. Modules with simulations set cetera.test.jit to
          cetera.test.c2, which omits C2's costliest inlining and loop optimizations. -->
     <cetera.test.jit>-XX:TieredStopAtLevel=1</cetera.test.jit>
@@ -52,17 +51,19 @@
     <!-- Whether tests record where each Netty buffer is allocated (docs/testing.md). -->
     <cetera.leaks.stacks>false</cetera.leaks.stacks>
 
-    <grpc.version>1.85.1</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
     <grpc.generator.version>1.83.1</grpc.generator.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <guava.version>33.8.0-android</guava.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <!-- Generated code runs on its own protobuf release and on later ones, so api and client use the oldest line that
          applications may have (docs/java-client.md). The other modules run on ${protobuf.version}. -->
     <protobuf.generator.version>3.25.0</protobuf.generator.version>
     <protobuf.client.version>3.25.9</protobuf.client.version>
     <gson.version>2.15.0</gson.version>
     <bcrypt.version>0.10.2</bcrypt.version>
-    <jose.version>10.10</jose.version>
-    <awssdk.version>2.59.7</awssdk.version>
+    <jose.version>10.11.1</jose.version>
+    <awssdk.version>2.61.7</awssdk.version>
     <slf4j.version>2.0.20</slf4j.version>
     <jagged.version>1.0.0</jagged.version>
     <datasketches.version>9.1.0</datasketches.version>
@@ -70,7 +71,7 @@
     <opentelemetry.proto.version>1.11.0-alpha</opentelemetry.proto.version>
     <snakeyaml.version>3.2</snakeyaml.version>
     <picocli.version>4.7.7</picocli.version>
-    <bouncycastle.version>1.84</bouncycastle.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jspecify.version>1.0.1</jspecify.version>
     <errorprone.version>2.52.0</errorprone.version>
@@ -90,6 +91,18 @@
         <version>${grpc.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>${netty.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.google.guava</groupId>
+        <artifactId>guava</artifactId>
+        <version>${guava.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.protobuf</groupId>
@@ -255,8 +268,10 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <!-- The parallel collector needs less CPU time than G1. With this -Xmx it reports a heap of 2 GiB. -->
-            <argLine>--enable-native-access=ALL-UNNAMED -Xmx2304m -XX:+UseParallelGC ${cetera.test.jit}</argLine>
+            <groups>${cetera.test.tags}</groups>
+            <!-- The parallel collector needs less CPU time than G1. With this -Xmx it reports a heap of 2 GiB.
+                 Huge pages, which only Linux has, save page faults. These are slow in virtual machines. -->
+            <argLine>--enable-native-access=ALL-UNNAMED -Xmx2304m -XX:+UseParallelGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages ${cetera.test.jit}</argLine>
             <environmentVariables>
               <!-- As for the server: the system's own words, which Java passes on, are English then. -->
               <LC_ALL>C.UTF-8</LC_ALL>
@@ -280,16 +295,21 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.3.0</version>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.6.3</version>
         <executions>
           <execution>
-            <id>find-jdk-25</id>
+            <id>require-jdk-25</id>
             <goals>
-              <goal>select-jdk-toolchain</goal>
+              <goal>enforce</goal>
             </goals>
             <configuration>
-              <version>[25,)</version>
+              <rules>
+                <requireJavaVersion>
+                  <version>[25,)</version>
+                  <message>Cetera needs JDK 25 or newer, and Maven runs on ${java.version}: set JAVA_HOME, or run bin/test.</message>
+                </requireJavaVersion>
+              </rules>
             </configuration>
           </execution>
         </executions>
@@ -341,19 +361,8 @@
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <!-- Error Prone uses compiler internals, which .mvn/jvm.config exports. -->
                 <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:ArrayRecordComponent:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup</arg>
-                <!-- Error Prone uses compiler internals. These options apply when Maven runs on an older JDK and forks
-                     the compiler; .mvn/jvm.config has the same ones for the in-process compiler. -->
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>
@@ -373,10 +382,8 @@
       </build>
     </profile>
     <profile>
-      <!-- The formatter parses with the compiler of the JVM that runs Maven, so it needs that JVM to know the language. -->
       <id>format</id>
       <activation>
-        <jdk>[25,)</jdk>
         <property>
           <name>!quick</name>
         </property>
@@ -485,6 +492,38 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- A test that -Dtest names runs whatever its tier. -->
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <cetera.test.tags>none() | any()</cetera.test.tags>
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Adds the first tier's one test that needs etcd. This profile and the next two need "mvn verify". -->
+      <id>smoke</id>
+      <properties>
+        <cetera.test.tags>none() | smoke</cetera.test.tags>
+      </properties>
+    </profile>
+    <profile>
+      <id>interop</id>
+      <properties>
+        <cetera.test.tags>interop &amp; !release</cetera.test.tags>
+      </properties>
+    </profile>
+    <profile>
+      <id>release-tests</id>
+      <properties>
+        <cetera.test.tags>release</cetera.test.tags>
+      </properties>
     </profile>
   </profiles>
 </project>

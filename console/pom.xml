@@ -28,13 +28,14 @@
     <dependency>
       <groupId>io.github.java-diff-utils</groupId>
       <artifactId>java-diff-utils</artifactId>
-      <version>4.16</version>
+      <version>4.18</version>
     </dependency>
     <!-- Served to the browser. package.json names the same versions, for their types. -->
     <dependency>
       <groupId>org.webjars.npm</groupId>
       <artifactId>preact</artifactId>
-      <version>10.27.2</version>
+      <!-- The later WebJars, up to 10.28.0, have CVE-2026-22028. -->
+      <version>10.26.4</version>
       <scope>runtime</scope>
     </dependency>
     <dependency>

@@ -14,8 +14,6 @@
   <properties>
     <!-- Surefire's number of JVMs. Many of these tests wait for timeouts, and no other module can build meanwhile. -->
     <forkCount>2</forkCount>
-    <!-- The one that grpc-netty brings. -->
-    <netty.version>4.2.17.Final</netty.version>
   </properties>
   <dependencies>
     <dependency>
@@ -85,17 +83,30 @@
       <version>${opentelemetry.version}</version>
       <scope>runtime</scope>
     </dependency>
+    <!-- Declared so that an application that embeds a member gets this version of Netty, not gRPC's older one. -->
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-codec-http2</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-handler-proxy</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-transport-native-unix-common</artifactId>
+    </dependency>
     <!-- Native transport for Linux; elsewhere the JDK's own is used. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-native-epoll</artifactId>
-      <version>${netty.version}</version>
       <classifier>linux-x86_64</classifier>
+      <scope>compile</scope>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-native-epoll</artifactId>
-      <version>${netty.version}</version>
       <classifier>linux-aarch_64</classifier>
       <scope>runtime</scope>
     </dependency>

@@ -15,8 +15,8 @@
     <maven.compiler.release>17</maven.compiler.release>
     <!-- The oldest supported line; examples/spring-boot runs on the newest. Spring's BOM is not imported, because Maven
          would download it for every build of the reactor, including that of bin/cetera. -->
-    <spring-boot.version>4.0.10</spring-boot.version>
-    <micrometer.version>1.16.9</micrometer.version>
+    <spring-boot.version>4.0.11</spring-boot.version>
+    <micrometer.version>1.16.10</micrometer.version>
   </properties>
   <dependencies>
     <dependency>
