@@ -249,13 +249,19 @@ public final class Bolt implements Closeable {
         return visible;
     }
 
-    /// Frees the pending pages that are no longer visible to any reader.
+    /// Frees the pending pages that are no longer visible to any reader. The newest commit is durable and refers to
+    /// none of them, so a crash while they are overwritten loses nothing.
     private void releasePendingPages() {
-        olderVersions.removeIf(version -> !version.isAlive());
-        freelist.release(
-                olderVersions.isEmpty()
-                        ? newestVersion.meta().txid()
-                        : olderVersions.getFirst().meta().txid());
+        for (var versions = olderVersions.iterator(); versions.hasNext(); ) {
+            var version = versions.next();
+            if (!version.isAlive()) {
+                versions.remove();
+                freelist.release(version.meta().txid());
+            }
+        }
+        for (var version : olderVersions) {
+            version.setHeldPages(freelist.pendingPages(version.meta().txid()));
+        }
         updateFreeBytes();
     }
 
@@ -329,7 +335,7 @@ public final class Bolt implements Closeable {
             file.file().sync();
             writeMeta(meta);
             file.file().sync();
-            spill.commit(meta.txid());
+            spill.commit(base.meta().txid());
             pageMap = nextMap;
             advanceRelocation.run();
             long rebalanceNanos = spill.rebalanceNanos();
@@ -476,6 +482,7 @@ public final class Bolt implements Closeable {
         try {
             if (!closed) {
                 closed = true;
+                olderVersions.forEach(version -> version.setHeldPages(0));
                 newestVersion.release();
                 file.release();
             }

@@ -11,6 +11,7 @@ final class CommitVersion {
     private final Pages lookupPages;
     private final Mapping mapping;
     private final AtomicInteger refCount = new AtomicInteger(1);
+    private volatile long heldPages;
 
     /// Takes ownership of one reference to the mapping. The version starts with a reference count of one.
     CommitVersion(Path path, Meta meta, Mapping mapping) {
@@ -65,5 +66,14 @@ final class CommitVersion {
 
     int refCount() {
         return refCount.get();
+    }
+
+    void setHeldPages(long pageCount) {
+        heldPages = pageCount;
+    }
+
+    /// See [ReadTx#heldBytes].
+    long heldBytes() {
+        return heldPages * meta.pageSize();
     }
 }

@@ -1,12 +1,16 @@
 package dev.cetera.bolt;
 
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /// Tracks the free pages. A page freed by a commit stays pending until no reader can see it. Guarded by the write lock
 /// of [Bolt].
+///
+/// A pending page belongs to the newest version that sees it. When that version is released, the page passes to the
+/// next older one, unless it was written after that one: then no remaining version sees it, and it is free. A reader
+/// therefore holds at most the pages of its own version, however long it stays open.
 ///
 /// Page IDs are indexes into a [BitSet], which limits a file to 2^31 pages, or 8 TiB with 4 KiB pages.
 final class Freelist {
@@ -16,10 +20,13 @@ final class Freelist {
     /// A run of contiguous pages.
     record PageRange(long firstPageId, int pageCount) {}
 
+    /// What has happened between a version and the next one that is not released.
+    private record Interval(PageSet written, PageSet freed) {}
+
     private final BitSet free;
 
-    /// The pending pages, by the ID of the transaction that freed them.
-    private final TreeMap<Long, List<PageRange>> pending = new TreeMap<>();
+    /// The superseded versions that are not released, by transaction ID.
+    private final TreeMap<Long, Interval> pending = new TreeMap<>();
 
     private long freePages;
     private long pendingPages;
@@ -94,31 +101,39 @@ final class Freelist {
         freePages -= tail.pageCount;
     }
 
-    /// Marks the runs freed by transaction `txid` as pending.
-    void addPending(long txid, List<PageRange> ranges) {
-        if (!ranges.isEmpty()) {
-            pending.computeIfAbsent(txid, _ -> new ArrayList<>()).addAll(ranges);
-            pendingPages += ranges.stream().mapToLong(PageRange::pageCount).sum();
-        }
+    /// Records the commit that supersedes version `baseTxid`, and takes ownership of both sets.
+    void addPending(long baseTxid, PageSet written, PageSet freed) {
+        pending.put(baseTxid, new Interval(written, freed));
+        pendingPages += freed.size();
     }
 
-    /// Frees the pending pages of all transactions up to and including the oldest one that is still visible to a
-    /// reader.
-    void release(long oldestVisibleTxid) {
-        while (!pending.isEmpty() && pending.firstKey() <= oldestVisibleTxid) {
-            for (var range : pending.pollFirstEntry().getValue()) {
-                pendingPages -= range.pageCount;
-                markFree(range);
-            }
+    /// Frees the pages that only this superseded version sees. It must have no readers.
+    void release(long txid) {
+        var released = Objects.requireNonNull(pending.remove(txid));
+        var olderEntry = pending.lowerEntry(txid);
+        var older = olderEntry == null ? null : olderEntry.getValue();
+        if (older != null) {
+            older.written.addAll(released.written);
         }
+        released.freed.forEach(page -> {
+            if (older == null || older.written.contains(page)) {
+                pendingPages--;
+                markFree(new PageRange(page, 1));
+            } else {
+                older.freed.add(page);
+            }
+        });
+    }
+
+    /// Returns the number of pending pages that belong to a superseded version.
+    long pendingPages(long txid) {
+        return Objects.requireNonNull(pending.get(txid)).freed.size();
     }
 
     /// Returns the free and pending pages, plus those in `extraRanges`.
     BitSet freeAndPending(List<PageRange> extraRanges) {
         var pageIds = (BitSet) free.clone();
-        for (var ranges : pending.values()) {
-            ranges.forEach(range -> pageIds.set((int) range.firstPageId, (int) range.firstPageId + range.pageCount));
-        }
+        pending.values().forEach(interval -> interval.freed.forEach(pageIds::set));
         extraRanges.forEach(range -> pageIds.set((int) range.firstPageId, (int) range.firstPageId + range.pageCount));
         return pageIds;
     }

@@ -34,7 +34,7 @@ final class PageWriter {
     ByteBuffer reserve(long position, long bytes) throws IOException {
         reservedBytes = Math.toIntExact(bytes);
         if (usedBytes > 0 && (position != start + usedBytes || usedBytes + bytes > buffer.capacity())) {
-            flush();
+            writeBuffer();
         }
         if (buffer.capacity() < usedBytes + reservedBytes) {
             buffer = ByteBuffer.allocateDirect(Math.max(bufferBytes, reservedBytes))
@@ -56,12 +56,17 @@ final class PageWriter {
         usedBytes = end;
     }
 
-    void flush() throws IOException {
+    private void writeBuffer() throws IOException {
         if (usedBytes > 0) {
             buffer.position(0).limit(usedBytes);
             usedBytes = 0;
             file.write(buffer, start);
         }
+    }
+
+    /// Writes the remaining pages, and drops a temporary buffer.
+    void flush() throws IOException {
+        writeBuffer();
         if (buffer.capacity() > bufferBytes) {
             buffer = ByteBuffer.allocateDirect(0);
         }

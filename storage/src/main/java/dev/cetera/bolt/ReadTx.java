@@ -15,8 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A read transaction: a view of the file as of one commit. Any number of threads may read through it concurrently, but
 /// all must finish before it is closed. It stays valid while the file grows and after [Bolt#close], which completes
-/// only when the last transaction is closed. Its pages are not reused, so a long-running transaction makes the file
-/// grow.
+/// only when the last transaction is closed. The pages that it sees are not reused until then; all others are.
 public final class ReadTx implements Tx, Closeable {
     private final CommitVersion version;
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -114,6 +113,19 @@ public final class ReadTx implements Tx, Closeable {
     /// Returns the [annotation][WriteTx#annotate] of this commit, which is empty if it has none.
     public ByteBuffer annotation() {
         return version.meta().annotation().duplicate();
+    }
+
+    /// Begins another transaction on the same commit. The caller must close it.
+    public ReadTx duplicate() {
+        checkOpen();
+        version.retain();
+        return new ReadTx(version);
+    }
+
+    /// Returns the size of the freed pages that this commit sees and no later one with a reader does, as of the
+    /// start of the last write transaction. Returns 0 once the [Bolt] is closed.
+    public long heldBytes() {
+        return version.heldBytes();
     }
 
     /// Returns the path under which the file was opened.

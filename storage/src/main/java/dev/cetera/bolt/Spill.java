@@ -278,8 +278,13 @@ final class Spill {
     }
 
     /// Completes a successful commit. The pages that it replaced become pending.
-    void commit(long txid) {
-        freelist.addPending(txid, freed);
+    void commit(long baseTxid) {
+        var writtenPages = new PageSet();
+        writtenAhead.stream().forEach(writtenPages::add);
+        writtenRuns().forEach(writtenPages::add);
+        var freedPages = new PageSet();
+        freed.forEach(freedPages::add);
+        freelist.addPending(baseTxid, writtenPages, freedPages);
     }
 
     /// Returns the allocated and truncated pages to the freelist after a failed commit.

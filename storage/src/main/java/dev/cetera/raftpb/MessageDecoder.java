@@ -117,7 +117,8 @@ final class MessageDecoder {
 
     private static boolean isPeerMessage(long type) {
         return (type >= MessageType.PROP && type <= MessageType.HEARTBEAT_RESP)
-                || (type >= MessageType.TRANSFER_LEADER && type <= MessageType.PRE_VOTE_RESP);
+                || (type >= MessageType.TRANSFER_LEADER && type <= MessageType.PRE_VOTE_RESP)
+                || type == MessageType.HEALTH;
     }
 
     private Message toMessage() throws MalformedException {
@@ -127,6 +128,9 @@ final class MessageDecoder {
             }
             case MessageType.READ_INDEX -> {
                 return new Message.ReadIndex(to, from, readIndexContext());
+            }
+            case MessageType.HEALTH -> {
+                return new Message.Health(to, from, context);
             }
             default -> require(term >= 1, "without a term");
         }
@@ -154,7 +158,7 @@ final class MessageDecoder {
             checkConfChange(entry.type(), entry.data());
             payloads.add(new Payload(entry.type(), entry.data()));
         }
-        return new Message.Propose(to, from, payloads);
+        return new Message.Propose(to, from, term, payloads);
     }
 
     private Message.Append toAppend() throws MalformedException {

@@ -105,6 +105,7 @@ record MessageEncoder(int type, Message message, Fields fields) {
                 create(MessageType.HEARTBEAT_RESP, reply, Fields.NONE.withContext(reply.context()));
             case Message.TransferLeader transfer -> create(MessageType.TRANSFER_LEADER, transfer, Fields.NONE);
             case Message.TimeoutNow timeoutNow -> create(MessageType.TIMEOUT_NOW, timeoutNow, Fields.NONE);
+            case Message.Health health -> create(MessageType.HEALTH, health, Fields.NONE.withContext(health.report()));
             case Message.ReadIndex read ->
                 create(MessageType.READ_INDEX, read, Fields.of(0, List.of(payload(read.context()))));
             case Message.ReadIndexReply reply ->

@@ -17,5 +17,8 @@ final class MessageType {
     static final int PRE_VOTE = 17;
     static final int PRE_VOTE_RESP = 18;
 
+    /// Cetera's own.
+    static final int HEALTH = 100;
+
     private MessageType() {}
 }

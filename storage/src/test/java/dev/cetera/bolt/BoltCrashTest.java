@@ -10,6 +10,7 @@ import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -20,7 +21,7 @@ class BoltCrashTest {
     private static final int SEEDS = 60;
     private static final int CRASH_OUTCOMES = 6;
 
-    /// Some random commits, followed by one that meets a fault.
+    /// Some random commits, followed by one that meets a fault. Readers stay open across some of them.
     private static final class Workload {
         FakeDisk disk;
         final BoltOptions options;
@@ -38,8 +39,15 @@ class BoltCrashTest {
         /// Opens the file and performs the commits before the last one.
         Bolt prepare() throws IOException {
             var bolt = Bolt.open(disk, FILE, options);
+            var readers = new HashMap<ReadTx, BoltModel>();
             for (int commits = random.nextInt(6); commits > 0; commits--) {
+                if (random.nextInt(3) == 0) {
+                    readers.put(bolt.read(), after);
+                }
                 commit(bolt);
+            }
+            for (var reader : readers.entrySet()) {
+                assertThat(reader.getValue().matches(reader.getKey())).isTrue();
             }
             return bolt;
         }

@@ -139,7 +139,9 @@ class BoltTest {
             for (int i = 0; i < 5; i++) {
                 putMany(bolt, 0, 5000, 100);
             }
-            assertThat(bolt.size()).isGreaterThan(sizeWithReader + size);
+            assertThat(bolt.size()).isBetween(sizeWithReader + size / 2, sizeWithReader + size);
+            assertThat(reader.heldBytes()).isBetween(size / 2, size);
+            assertThat(reader.check()).isEmpty();
             reader.close();
         }
     }

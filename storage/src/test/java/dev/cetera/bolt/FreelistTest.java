@@ -20,10 +20,12 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class FreelistTest {
-    /// The reference model: sets of free and pending page IDs.
+    /// The reference model: a page is free when no version has it.
     private static final class FreelistModel {
         final TreeSet<Long> free = new TreeSet<>();
-        final TreeMap<Long, List<PageRange>> pending = new TreeMap<>();
+
+        /// The pages of each version that is not released.
+        final TreeMap<Long, List<PageRange>> versions = new TreeMap<>();
 
         long allocate(int pages) {
             for (long first : free) {
@@ -61,6 +63,7 @@ class FreelistTest {
     private static void compare(Random random, FreelistModel model, Freelist freelist, String description) {
         var used = new ArrayList<PageRange>();
         long txid = 1;
+        var written = new ArrayList<PageRange>();
         for (int step = 0; step < 200; step++) {
             switch (random.nextInt(4)) {
                 case 0, 1 -> {
@@ -68,29 +71,34 @@ class FreelistTest {
                     long first = freelist.allocate(pages);
                     assertThat(first).as(description).isEqualTo(model.allocate(pages));
                     if (first >= 0) {
-                        used.add(new PageRange(first, pages));
+                        written.add(new PageRange(first, pages));
                     }
                 }
                 case 2 -> {
-                    if (!used.isEmpty()) {
-                        var range = used.remove(random.nextInt(used.size()));
-                        if (random.nextBoolean()) {
-                            freelist.markFree(range);
-                            model.add(range);
-                        } else {
-                            freelist.addPending(txid, List.of(range));
-                            model.pending
-                                    .computeIfAbsent(txid, _ -> new ArrayList<>())
-                                    .add(range);
-                            txid += random.nextInt(2);
-                        }
+                    if (!written.isEmpty() && random.nextInt(4) == 0) {
+                        model.add(written.getLast());
+                        freelist.markFree(written.removeLast());
                     }
+                    model.versions.put(txid, List.copyOf(used));
+                    var freedPages = new PageSet();
+                    for (int i = random.nextInt(4); i > 0 && !used.isEmpty(); i--) {
+                        freedPages.add(used.remove(random.nextInt(used.size())));
+                    }
+                    var writtenPages = new PageSet();
+                    written.forEach(writtenPages::add);
+                    freelist.addPending(txid++, writtenPages, freedPages);
+                    used.addAll(written);
+                    written.clear();
                 }
                 default -> {
-                    long oldestVisibleTxid = txid - random.nextInt(4);
-                    freelist.release(oldestVisibleTxid);
-                    while (!model.pending.isEmpty() && model.pending.firstKey() <= oldestVisibleTxid) {
-                        model.pending.pollFirstEntry().getValue().forEach(model::add);
+                    var version = model.versions.ceilingEntry(random.nextLong(txid));
+                    if (version != null) {
+                        freelist.release(version.getKey());
+                        model.versions.remove(version.getKey());
+                        var unseen = new ArrayList<>(version.getValue());
+                        unseen.removeAll(used);
+                        model.versions.values().forEach(unseen::removeAll);
+                        unseen.forEach(model::add);
                     }
                 }
             }
