@@ -28,4 +28,9 @@ public record ConfState(
     public ConfState with(ConfChangeV2 change) {
         return new Membership(this).with(change).conf();
     }
+
+    /// Returns whether two members are a quorum, in both halves of a joint configuration.
+    public boolean isQuorum(long first, long second) {
+        return new Membership(this).isQuorum(first, second);
+    }
 }

@@ -87,12 +87,17 @@ final class Leader implements RoleState {
     // Commit index
 
     /// Returns a member's match index. The leader's own match index is its last durable index.
-    private long match(long id) {
+    long match(long id) {
         if (id == config.id()) {
             return writeTracker.durableIndex();
         }
         var progress = peer(id);
         return progress == null ? 0 : progress.match;
+    }
+
+    /// Returns the highest index that a quorum without the leader has synced.
+    long peerQuorumMatch() {
+        return members.quorumValue(id -> id == config.id() ? 0 : match(id));
     }
 
     boolean isCaughtUp(long id) {
@@ -330,6 +335,9 @@ final class Leader implements RoleState {
     void readIndex(long from, byte[] context) {
         if (log.committed() < termStartIndex) {
             readOnlyQueue.defer(from, context);
+        } else if (from != config.id() && members.isQuorum(config.id(), from)) {
+            // The requester drops the response unless it is still in this term, so it confirms the leadership itself.
+            respondToRead(from, context, log.committed());
         } else {
             readOnlyQueue.add(from, context, log.committed());
         }

@@ -27,7 +27,13 @@ final class LogReceiver {
     }
 
     void handleAppend(Message.Append append) {
-        if (append.prevIndex() < log.committed()) {
+        if (extendsUnsyncedLog(append)) {
+            long committed = log.committed();
+            var entries = append.entries();
+            appendNewEntries(entries.subList((int) (committed - append.prevIndex()), entries.size()));
+            log.commitTo(Math.min(append.commit(), append.lastIndex()));
+            acknowledge(append, append.lastIndex());
+        } else if (append.prevIndex() < log.committed()) {
             acknowledge(append, log.committed());
         } else if (log.matches(append.prevIndex(), append.prevTerm())) {
             appendNewEntries(append.entries());
@@ -41,6 +47,16 @@ final class LogReceiver {
             outbox.send(new Message.AppendRejected(
                     append.from(), id, append.term(), append.prevIndex(), hint, log.termAt(hint)));
         }
+    }
+
+    /// Returns whether an append spans the commit index while the disk is behind it. A leader repeats its probe from
+    /// the
+    /// same index until it gets a response, which waits for the disk. The logs match at a committed entry.
+    private boolean extendsUnsyncedLog(Message.Append append) {
+        long committed = log.committed();
+        return append.prevIndex() < committed
+                && append.lastIndex() > committed
+                && writeTracker.durableIndex() < committed;
     }
 
     /// Returns whether a response would repeat the last one. It is then omitted for an append that only advances the

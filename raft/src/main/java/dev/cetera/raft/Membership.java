@@ -81,6 +81,11 @@ final class Membership {
         return false;
     }
 
+    /// Returns whether two members are a quorum, in both halves of a joint configuration.
+    boolean isQuorum(long first, long second) {
+        return quorumValue(id -> id == first || id == second ? 1 : 0) == 1;
+    }
+
     /// Returns the highest value that a quorum has reached, or 0 if there are no voters.
     long quorumValue(LongUnaryOperator valueOf) {
         if (!hasVoters()) {

@@ -20,6 +20,7 @@ import java.util.List;
 /// | [TimeoutNow] | 14 MsgTimeoutNow | |
 /// | [ReadIndex] | 15 MsgReadIndex | entries[0].data |
 /// | [ReadIndexReply] | 16 MsgReadIndexResp | index, entries[0].data |
+/// | [Health] | 100, which only Cetera has | context |
 public sealed interface Message {
     /// The empty context, which is an absent or empty field on the wire.
     byte[] NO_CONTEXT = new byte[0];
@@ -30,7 +31,7 @@ public sealed interface Message {
     /// Returns the sender's ID.
     long from();
 
-    /// Returns the sender's term, or 0 for [Propose] and [ReadIndex], which carry none.
+    /// Returns the sender's term, or 0 for a message that carries none.
     long term();
 
     /// Returns whether newer etcd releases forward this message with its original sender ID. Such a message may
@@ -39,19 +40,27 @@ public sealed interface Message {
         return this instanceof Propose || this instanceof ReadIndex || this instanceof TransferLeader;
     }
 
+    /// Returns whether only a peer that has announced Cetera's failover extensions may receive this message. An etcd
+    /// follower panics on a fenced proposal.
+    default boolean isExtension() {
+        return this instanceof Health || (this instanceof Propose && term() != 0);
+    }
+
     /// A proposed entry, before the leader assigns its term and index.
     record Payload(EntryType type, byte[] data) {}
 
     /// Proposals that a follower forwards to the leader. There is no response: the proposer learns of success only
     /// when its entry is committed.
-    record Propose(long to, long from, List<Payload> payloads) implements Message {
+    ///
+    /// @param term the fence: only the leader of this term may append the proposals, and no member forwards them.
+    ///     0 for no fence, as in etcd
+    record Propose(long to, long from, long term, List<Payload> payloads) implements Message {
         public Propose {
             payloads = List.copyOf(payloads);
         }
 
-        @Override
-        public long term() {
-            return 0;
+        public Propose(long to, long from, List<Payload> payloads) {
+            this(to, from, 0, payloads);
         }
     }
 
@@ -121,4 +130,12 @@ public sealed interface Message {
     /// The response to a [ReadIndex], with the request's `context`. Once `index` is applied, a read sees every
     /// write that was acknowledged before the request.
     record ReadIndexReply(long to, long from, long term, long index, byte[] context) implements Message {}
+
+    /// A member's report on its disk and its links. It shares raft's connections, and raft ignores it.
+    record Health(long to, long from, byte[] report) implements Message {
+        @Override
+        public long term() {
+            return 0;
+        }
+    }
 }

@@ -79,7 +79,11 @@ final class MessageValidator {
             case Message.AppendRejected reply -> reply.index() < 0 || reply.hint() < 0 || reply.hintTerm() < 0;
             case Message.ReadIndexReply reply -> reply.index() < 0;
             case Message.ReadIndex request -> request.context().length > MAX_CONTEXT_BYTES;
-            case Message.VoteReply _, Message.HeartbeatReply _, Message.Propose _, Message.TransferLeader _ -> false;
+            case Message.VoteReply _,
+                    Message.HeartbeatReply _,
+                    Message.Propose _,
+                    Message.TransferLeader _,
+                    Message.Health _ -> false;
         };
     }
 

@@ -24,6 +24,7 @@ final class Outbox {
     private final List<Message.Payload> forwarded = new ArrayList<>();
 
     private long leader;
+    private long fence;
     private long forwardedBytes;
 
     /// Creates the outbox of the member `self`.
@@ -37,19 +38,22 @@ final class Outbox {
 
     /// Queues a proposal for the leader, batched with adjacent ones. Thousands may have accumulated while there was
     /// no leader, and the transport limits the number of queued messages.
-    void forward(long toLeader, Message.Payload proposal) {
+    ///
+    /// @param fenceTerm see [Message.Propose]
+    void forward(long toLeader, long fenceTerm, Message.Payload proposal) {
         int bytes = proposal.data().length + Log.ENTRY_OVERHEAD;
-        if (toLeader != leader || forwardedBytes + bytes > MAX_FORWARDED_BYTES) {
+        if (toLeader != leader || fenceTerm != fence || forwardedBytes + bytes > MAX_FORWARDED_BYTES) {
             flushForwarded();
         }
         leader = toLeader;
+        fence = fenceTerm;
         forwardedBytes += bytes;
         forwarded.add(proposal);
     }
 
     private void flushForwarded() {
         if (!forwarded.isEmpty()) {
-            immediate.add(new Message.Propose(leader, self, forwarded)); // copies the list
+            immediate.add(new Message.Propose(leader, self, fence, forwarded)); // copies the list
             forwarded.clear();
             forwardedBytes = 0;
         }

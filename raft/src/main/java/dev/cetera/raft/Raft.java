@@ -7,6 +7,7 @@ import dev.cetera.raft.RoleState.Follower;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// The Raft state machine of one member. It has no I/O, clock or logger. Confined to one thread.
@@ -44,6 +45,15 @@ public final class Raft {
 
     /// Ticks for which the campaign that is due has been delayed.
     private int campaignDelayTicks;
+
+    /// Set from [#forgetLeader] until the election timer is reset.
+    private @Nullable EarlyElection earlyElection;
+
+    /// The term in which this member last forgot a leader, or -1 if it has followed one since.
+    private long forgottenLeaderTerm = -1;
+
+    /// See [#allowEarlyApply].
+    private long earlyApplyIndex;
 
     // Pending output
 
@@ -94,6 +104,10 @@ public final class Raft {
                 electionElapsed = Math.min(electionElapsed + 1, electionTimeout);
                 if (electionElapsed < electionTimeout) {
                     campaignDelayTicks = 0;
+                    if (earlyElection != null) {
+                        earlyElection.tick();
+                        campaignEarly(); // again, because a voter that still held its lease has dropped the request
+                    }
                 } else if (!delaysCampaign()) {
                     campaign();
                 }
@@ -108,6 +122,7 @@ public final class Raft {
     }
 
     private void resetElectionTimeout() {
+        earlyElection = null;
         electionElapsed = 0;
         electionTimeout = config.electionTicks() + random.nextInt(config.electionTicks());
     }
@@ -140,7 +155,7 @@ public final class Raft {
             replyToStaleTerm(message);
             return;
         }
-        if (message.term() > term && !handleNewerTerm(message)) {
+        if (!termless && message.term() > term && !handleNewerTerm(message)) {
             return;
         }
         switch (message) {
@@ -171,6 +186,7 @@ public final class Raft {
             case Message.ReadIndexReply reply -> handleReadIndexReply(reply);
             case Message.TransferLeader transfer -> transferLeader(transfer.from());
             case Message.TimeoutNow _ -> handleTimeoutNow();
+            case Message.Health _ -> {}
         }
     }
 
@@ -222,6 +238,7 @@ public final class Raft {
 
     /// Records `sender` as the leader of the current term and resets the election timer.
     private void followLeader(long sender) {
+        forgottenLeaderTerm = -1;
         switch (state) {
             case Follower(long leader) when leader == sender -> electionElapsed = 0;
             case Follower(long leader) when leader == 0 -> becomeFollower(term, sender);
@@ -249,6 +266,36 @@ public final class Raft {
         campaign(config.preVote() ? Campaign.PRE_VOTE : Campaign.ELECTION);
     }
 
+    /// Reports that the process of `peer` seems to be gone. If it is the leader, this member drops its lease and starts
+    /// a pre-vote, which succeeds only if a quorum has done the same. Term, vote and election timer do not change.
+    ///
+    /// @return whether `peer` was the leader
+    public boolean forgetLeader(long peer) {
+        if (!(state instanceof Follower(long leader)) || leader != peer) {
+            return false;
+        }
+        state = new Follower(0);
+        forgottenLeaderTerm = term;
+        earlyElection = new EarlyElection(config.id(), peer, members, log);
+        campaignEarly();
+        return true;
+    }
+
+    /// Returns whether the current term may have begun before the previous leader's lease had run out.
+    public boolean followsForgottenLeader() {
+        return forgottenLeaderTerm >= 0 && term > forgottenLeaderTerm;
+    }
+
+    private boolean canCampaignEarly() {
+        return members.isVoter(config.id()) && canCampaign() && log.applying() >= log.evicted();
+    }
+
+    private void campaignEarly() {
+        if (earlyElection != null && earlyElection.isDue() && canCampaignEarly()) {
+            requestVotes(Campaign.PRE_VOTE);
+        }
+    }
+
     /// Handles `TimeoutNow`. If the leader is transferring because it was removed, this member may not have applied
     /// that change yet. The campaign is then deferred and not dropped, because the leader may be unreachable by the
     /// time the change is applied.
@@ -267,17 +314,25 @@ public final class Raft {
         }
     }
 
-    /// Starts a pre-vote or an election. Does nothing while a snapshot or a committed configuration change is
-    /// unapplied, because either may change the set of voters.
-    private void startElection(Campaign campaign) {
+    /// Returns false while a snapshot or a committed configuration change is unapplied, because either may change the
+    /// set of voters.
+    private boolean canCampaign() {
         boolean hasUnappliedConf = log.applied() < log.base() || log.hasUnappliedConfChange();
-        if (state instanceof Leader || hasUnappliedConf || term == Long.MAX_VALUE) {
-            return;
+        return !(state instanceof Leader || hasUnappliedConf || term == Long.MAX_VALUE);
+    }
+
+    /// Starts a pre-vote or an election, if this member can.
+    private void startElection(Campaign campaign) {
+        if (canCampaign()) {
+            resetElectionTimeout();
+            requestVotes(campaign);
         }
+    }
+
+    private void requestVotes(Campaign campaign) {
         long electionTerm = term + 1;
         var candidate = new Candidate(campaign, writeTracker.nextSequence());
         state = candidate;
-        resetElectionTimeout();
         if (campaign == Campaign.PRE_VOTE) {
             candidate.record(config.id(), Quorum.Vote.YES);
         } else {
@@ -301,7 +356,11 @@ public final class Raft {
     private void tallyVotes(Candidate candidate) {
         switch (candidate.voteResult(members)) {
             case PENDING -> {}
-            case LOST -> becomeFollower(term, 0);
+            case LOST -> {
+                if (earlyElection == null) {
+                    becomeFollower(term, 0);
+                }
+            }
             case WON -> {
                 if (candidate.campaign == Campaign.PRE_VOTE) {
                     startElection(Campaign.ELECTION);
@@ -314,6 +373,13 @@ public final class Raft {
 
     private void handleVoteRequest(Message.VoteRequest request) {
         boolean preVote = request.campaign() == Campaign.PRE_VOTE;
+        if (preVote && earlyElection != null && request.term() == term + 1 && canCampaignEarly()) {
+            if (earlyElection.contests(request)) {
+                campaignEarly();
+                return;
+            }
+            state = new Follower(0);
+        }
         boolean canVote = vote == request.from() || (vote == 0 && leader() == 0) || (preVote && request.term() > term);
         boolean granted = canVote && log.isUpToDate(request.lastTerm(), request.lastIndex());
         long replyTerm = granted ? request.term() : term;
@@ -383,7 +449,13 @@ public final class Raft {
 
     /// Proposes a request to the state machine.
     public ProposalResult propose(byte[] data) {
-        return propose(EntryType.NORMAL, data);
+        return propose(EntryType.NORMAL, data, 0);
+    }
+
+    /// Like [#propose(byte[])], but the entry is appended in the current term or never. A remote leader must support
+    /// the fence of [Message.Propose].
+    public ProposalResult proposeFenced(byte[] data) {
+        return propose(EntryType.NORMAL, data, term);
     }
 
     /// Proposes a configuration change, with `encoded` as the entry's data. A change that would remove the last
@@ -392,7 +464,7 @@ public final class Raft {
         if (members.hasVoters() && !members.with(change).hasVoters()) {
             return new ProposalResult.Refused(ProposalResult.Reason.LAST_VOTER);
         }
-        return propose(EntryType.CONF_CHANGE, encoded);
+        return propose(EntryType.CONF_CHANGE, encoded, 0);
     }
 
     /// Like [#proposeConfChange(ConfChange, byte[])], for a [ConfChangeV2]. All members must support that format.
@@ -400,15 +472,15 @@ public final class Raft {
         if (change.leavesJoint() != members.isJoint()) {
             return new ProposalResult.Refused(ProposalResult.Reason.CONFIGURATION_PENDING);
         }
-        return propose(EntryType.CONF_CHANGE_V2, encoded);
+        return propose(EntryType.CONF_CHANGE_V2, encoded, 0);
     }
 
-    private ProposalResult propose(EntryType type, byte[] data) {
+    private ProposalResult propose(EntryType type, byte[] data, long fenceTerm) {
         return switch (state) {
             case Leader leader -> leader.propose(type, data);
             case Follower(long leader)
             when leader != 0 -> {
-                outbox.forward(leader, new Message.Payload(type, data));
+                outbox.forward(leader, fenceTerm, new Message.Payload(type, data));
                 yield new ProposalResult.Forwarded(leader);
             }
             case Follower _, Candidate _ -> new ProposalResult.Refused(ProposalResult.Reason.NO_LEADER);
@@ -428,6 +500,9 @@ public final class Raft {
     /// Handles forwarded proposals. Rejected ones are dropped, because the sender expects no response. A follower
     /// forwards them under its own ID, because the original sender may have become the leader.
     private void handlePropose(Message.Propose propose) {
+        if (propose.term() != 0 && !(state instanceof Leader && propose.term() == term)) {
+            return;
+        }
         switch (state) {
             case Leader leader -> {
                 for (var payload : propose.payloads()) {
@@ -435,7 +510,7 @@ public final class Raft {
                 }
             }
             case Follower(long leader)
-            when leader != 0 -> propose.payloads().forEach(payload -> outbox.forward(leader, payload));
+            when leader != 0 -> propose.payloads().forEach(payload -> outbox.forward(leader, 0, payload));
             case Follower _, Candidate _ -> {}
         }
     }
@@ -571,7 +646,7 @@ public final class Raft {
 
     /// Like [#compactBehind], but the entries stay in the log, and are fetched from disk if a peer needs them.
     public void evictBehind(long index, long keepEntries, long keepBytes) {
-        log.evict(Math.min(log.compactionIndex(index, keepEntries, keepBytes), maxApplicableIndex()));
+        log.evict(Math.min(log.compactionIndex(index, keepEntries, keepBytes), durableCommit()));
     }
 
     /// Like [#compactReplicated], but the entries stay in the log. A peer that is added later may need them.
@@ -584,7 +659,7 @@ public final class Raft {
     /// Evicts the oldest entries, applied or not, until at most `maxBytes` remain in memory. Entries that are not yet
     /// committed and durable stay.
     public void evictBeyond(long maxBytes) {
-        log.evict(log.evictionIndex(maxApplicableIndex(), maxBytes));
+        log.evict(log.evictionIndex(durableCommit(), maxBytes));
     }
 
     /// Supplies the result of a fetch. It is ignored if it is no longer needed.
@@ -646,6 +721,12 @@ public final class Raft {
         applyQueue.setPaused(paused);
     }
 
+    /// Delivers the committed entries up to `index` before they are locally durable, except for configuration changes.
+    /// The caller must keep their effects out of its files until [#durableIndex] covers them.
+    public void allowEarlyApply(long index) {
+        earlyApplyIndex = index;
+    }
+
     // Output
 
     /// Returns whether [#ready] would return any work. A leader builds its messages here, so call this after a
@@ -679,6 +760,14 @@ public final class Raft {
     }
 
     private long maxApplicableIndex() {
+        long durable = writeTracker.durableIndex();
+        long early = Math.min(earlyApplyIndex, writeTracker.safeCommit(members, log));
+        // A received snapshot reaches the state machine only after its write.
+        boolean appliesEarly = early > durable && durable >= log.base() && !log.hasConfChange(durable + 1, early);
+        return appliesEarly ? early : durableCommit();
+    }
+
+    private long durableCommit() {
         return Math.min(writeTracker.safeCommit(members, log), writeTracker.durableIndex());
     }
 
@@ -750,6 +839,26 @@ public final class Raft {
     /// Returns the highest index that all members are known to have, or -1 if this member is not the leader.
     public long replicatedIndex() {
         return state instanceof Leader leader ? leader.minMatch() : -1;
+    }
+
+    /// Returns the highest index up to which this member's log is durable.
+    public long durableIndex() {
+        return writeTracker.durableIndex();
+    }
+
+    /// Returns the highest index that `member` is known to have synced, or 0 if this member is not the leader.
+    public long matchIndex(long member) {
+        return state instanceof Leader leader ? leader.match(member) : 0;
+    }
+
+    /// Like [#matchIndex], for a quorum without this member.
+    public long peerQuorumIndex() {
+        return state instanceof Leader leader ? leader.peerQuorumMatch() : 0;
+    }
+
+    /// Returns the highest value that a quorum of the voters has reached.
+    public long quorumValue(LongUnaryOperator valueOfVoter) {
+        return members.quorumValue(valueOfVoter);
     }
 
     /// Returns the total data size of the entries in memory.

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param messages messages that can be sent immediately, before `write` is durable
 /// @param write the state to persist, if any; writes must be performed in the order in which they were returned
-/// @param committedEntries the entries to apply, in order; they are committed and locally durable, and each is returned
-/// once
+/// @param committedEntries the entries to apply, in order; each is returned once. They are committed, and locally
+///     durable except as [Raft#allowEarlyApply] permits
 /// @param readStates the results of [Raft#readIndex]
 /// @param fetches the evicted entries to read from disk
 public record Ready(

@@ -111,6 +111,7 @@ final class FakeMember {
     void restart(StateAfterCrash state, long seed) {
         // State that is older than the snapshot cannot be used, because the log starts after the snapshot.
         if (state == StateAfterCrash.LOST || applied < snapshot.meta().index()) {
+            removed &= applied == snapshot.meta().index(); // otherwise it learns of its removal again
             applied = snapshot.meta().index();
             digest = ByteBuffer.wrap(snapshot.data()).getLong();
         }

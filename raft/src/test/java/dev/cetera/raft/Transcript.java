@@ -74,6 +74,7 @@ final class Transcript {
                         "heartbeat" + term + " commit " + m.commit() + describeRound(m.context());
                     case Message.HeartbeatReply m -> "alive" + term + describeRound(m.context());
                     case Message.TransferLeader _ -> "wants to lead" + term;
+                    case Message.Health _ -> "health";
                     case Message.TimeoutNow _ -> "timeout now" + term;
                     case Message.ReadIndex m -> "where to read" + describeRound(m.context());
                     case Message.ReadIndexReply m -> "read at " + m.index() + term + describeRound(m.context());
