@@ -266,14 +266,15 @@ public final class StateMachine implements Closeable {
 
     /// Executes a range request against the latest state and returns the complete result, whatever its size.
     public Outcome<RangeBatch.Result> read(RangeSpec spec) throws IOException {
-        return store.read(view -> new RangeBatch(store, Long.MAX_VALUE).read(view, spec));
+        Store.Reader<RangeBatch.Result> reader = view -> new RangeBatch(store, Long.MAX_VALUE).read(view, spec);
+        return spec.query().end().length == 0 ? store.read(reader) : store.scan(reader);
     }
 
     /// Executes a transaction that contains only ranges against the latest state.
     ///
     /// @return a [TxnResponse], or a [DeferredResponse] for one
     public Outcome<Object> read(TxnRequest request) throws IOException {
-        return store.read(view -> {
+        return store.scan(view -> {
             var reads = new ResponseReads(store, true, responseBudget.unreservedBytes());
             return reads.finish(txnApplier.read(view, request, reads), view);
         });
@@ -293,7 +294,7 @@ public final class StateMachine implements Closeable {
     /// Returns the error that the ranges of a write transaction would cause if it were applied now. Returns null if
     /// it would succeed or fail for another reason. An alarm takes precedence over that error, as at apply time.
     public @Nullable Refusal validateRanges(TxnRequest request) throws IOException {
-        Outcome<Optional<Refusal>> result = store.read(view -> {
+        Outcome<Optional<Refusal>> result = store.scan(view -> {
             var rangeError = txnApplier.validateRanges(view, request);
             return view.isStale()
                     ? new Outcome.Refused<>(Refusal.COMPACTED)

@@ -1,6 +1,7 @@
 package dev.cetera.apply;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.Compare;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
@@ -289,8 +290,8 @@ final class TxnApplier {
             return PutResponse.newBuilder().setHeader(header(txn.revision())).build();
         }
         var value = put.getIgnoreValue()
-                ? requireExisting(previousKv).value()
-                : put.getValue().toByteArray();
+                ? UnsafeByteOperations.unsafeWrap(requireExisting(previousKv).value())
+                : put.getValue();
         long lease = put.getIgnoreLease() ? requireExisting(previousKv).lease() : put.getLease();
         var response = PutResponse.newBuilder();
         if (put.getPrevKv()) {

@@ -3,9 +3,11 @@ package dev.cetera.entry;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.Request;
 import dev.cetera.golang.GoString;
+import java.io.IOException;
 
 /// The decoded data of a normal log entry.
 public sealed interface EntryPayload {
@@ -42,6 +44,32 @@ public sealed interface EntryPayload {
             return new V2(Request.parseFrom(data));
         }
         throw new InvalidProtocolBufferException("an entry holds neither a v3 nor a v2 request");
+    }
+
+    /// Returns the lease that an entry's data revokes, or 0 if it is no revocation. Other requests are not decoded.
+    static long revokedLease(byte[] data) {
+        try {
+            return mayHaveField(data, InternalRaftRequest.LEASE_REVOKE_FIELD_NUMBER)
+                            && decode(data) instanceof V3(var request)
+                    ? request.getLeaseRevoke().getID()
+                    : 0;
+        } catch (InvalidProtocolBufferException _) {
+            return 0; // no member can apply it
+        }
+    }
+
+    private static boolean mayHaveField(byte[] data, int number) {
+        var in = CodedInputStream.newInstance(data);
+        try {
+            for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+                if (WireFormat.getTagFieldNumber(tag) == number || !in.skipField(tag)) {
+                    return true;
+                }
+            }
+            return false;
+        } catch (IOException _) {
+            return true;
+        }
     }
 
     private static InternalRaftRequest parse(byte[] data) throws InvalidProtocolBufferException {

@@ -72,6 +72,11 @@ public record HeapPlan(long heapBytes) {
         PEER_REQUESTS(Use.MEMBER, 1, 32),
         PEER_STREAMS(Use.MEMBER, 1, 16),
         PEER_CHUNKS(Use.MEMBER, 1, 32),
+        /// Raft messages that wait for a peer, and posted ones that are being received. They have their own limits, so
+        /// that clients cannot stall replication, and they reduce what the other budgets can borrow.
+        PEER_MESSAGES(Use.MEMBER, 0, WHOLE_POOL),
+        /// The replaced memtables and tails that long readers keep. They also reduce what the others can borrow.
+        READERS(Use.MEMBER, 0, 16),
         WATCHERS(Use.MEMBER, 2, WHOLE_POOL),
         EVENTS(Use.MEMBER, 3, 39),
         RESPONSES(Use.MEMBER, 2, WHOLE_POOL),
@@ -80,6 +85,8 @@ public record HeapPlan(long heapBytes) {
         BACKEND_CHANGES(Use.APPLYING, 8, 32, 0, 512),
         /// The key index, leases, users and roles, and the v2 store.
         STATE(Use.MEMBER, 32, WHOLE_POOL),
+        /// The large responses that a proxy cannot write to a file.
+        PROXY_RESPONSE(Use.PROXY, 32, 88),
 
         // Fixed: the parts, the floor in MiB, and the cap in MiB
         /// The memtables of the key index, which are part of [#STATE].
@@ -105,8 +112,10 @@ public record HeapPlan(long heapBytes) {
         INBOUND_MESSAGES(Use.FOLLOWER, 4, 4, 64),
         UNWRITTEN_ENTRIES(Use.FOLLOWER, 4, 4, 64),
         UNAPPLIED_ENTRIES(Use.FOLLOWER, 8, 8, NO_CAP),
-        /// The queue of one peer stream. Its messages refer to entries of the log and to pending proposals.
+        /// The queue of one peer stream or pipeline, which is part of [#PEER_MESSAGES].
         OUTBOUND_MESSAGES(Use.NESTED, 20, 16, 64),
+        /// The posted messages that are being received, which are part of [#PEER_MESSAGES].
+        POSTED_MESSAGES(Use.NESTED, 64, 64, 256),
         EVENT_RING(Use.MEMBER, 4, 0, 64),
         /// The unread events at which no more are sent. A round in progress may use the rest of [#EVENTS].
         UNREAD_EVENTS(Use.NESTED, 32),
@@ -115,8 +124,6 @@ public record HeapPlan(long heapBytes) {
         SIMPLE_TOKENS(Use.MEMBER, 2),
         V2_HISTORY(Use.MEMBER, 2, 0, 64),
         PROXY_CACHE(Use.PROXY, 16, 0, 64),
-        /// One response from a member.
-        PROXY_RESPONSE(Use.PROXY, 32),
         /// Applies separately to a proxy's buffered events, unsent watch responses and watchers.
         PROXY_WATCH(Use.PROXY, 32);
 

@@ -170,6 +170,10 @@ final class Block {
         return comparePrefix(key) == 0 && compareSuffix(element(i), key) == 0;
     }
 
+    boolean isAbridged() {
+        return fullBlock != null;
+    }
+
     int keyLength(int i) {
         return fullBlock == null ? prefixLength + (int) element(i).varint() : fullBlock.keyLengths[i];
     }

@@ -18,14 +18,15 @@ final class ByteReader {
     }
 
     long varint() {
-        long value = 0;
-        for (int shift = 0; ; shift += 7) {
-            byte next = bytes[position++];
+        int offset = position;
+        byte next = bytes[offset++];
+        long value = next & 0x7fL;
+        for (int shift = 7; next < 0; shift += 7) {
+            next = bytes[offset++];
             value |= (next & 0x7fL) << shift;
-            if (next >= 0) {
-                return value;
-            }
         }
+        position = offset;
+        return value;
     }
 
     long signedVarint() {

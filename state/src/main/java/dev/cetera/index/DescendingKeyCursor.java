@@ -1,5 +1,6 @@
 package dev.cetera.index;
 
+import dev.cetera.scan.ScanMeter;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -26,6 +27,7 @@ public final class DescendingKeyCursor {
     private final int lastSub;
     private final int skipThreshold;
     private boolean started;
+    private EntryKey currentKey = EntryKey.EMPTY;
     private @Nullable KeyVersion version;
 
     /// See [KeyCursor] for the arguments.
@@ -55,18 +57,25 @@ public final class DescendingKeyCursor {
             seekBefore(end);
         }
         for (int deletedCount = 1; ; deletedCount++) {
+            ScanMeter.charge(1);
             var key = lastKey();
             if (key == null || key.compare(first) < 0) {
                 return false;
             }
             version = visit(key);
             if (version != null && !version.tombstone()) {
+                currentKey = key;
                 return true;
             }
             if (deletedCount % skipThreshold == 0) {
                 skipDeletedPrefix(key.bytes());
             }
         }
+    }
+
+    /// Returns the current key, which the caller must not modify.
+    public byte[] key() throws IOException {
+        return currentKey.bytes();
     }
 
     public KeyVersion version() {

@@ -32,6 +32,10 @@ abstract class EntryCursor {
         return Objects.requireNonNull(version);
     }
 
+    final boolean isOn(EntryKey other) throws IOException {
+        return version != null && key.isSameAs(other);
+    }
+
     /// Returns whether the cursor is on an entry that precedes a position.
     final boolean isBefore(EntryKey target, long main, int sub) throws IOException {
         if (version == null) {

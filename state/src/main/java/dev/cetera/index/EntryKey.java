@@ -62,7 +62,8 @@ final class EntryKey {
     }
 
     boolean isSameAs(EntryKey other) throws IOException {
-        return length == other.length && compare(other) == 0;
+        return length == other.length
+                && ((source == null && other.source == null) ? Arrays.equals(head, other.head) : compare(other) == 0);
     }
 
     /// Returns the length of the common prefix.

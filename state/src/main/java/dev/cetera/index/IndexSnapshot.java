@@ -4,12 +4,19 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /// The index at one time. Immutable. A thread other than the applier must [#retain] it while it reads.
 ///
 /// Results are right for revisions from [#purgedRevision] on. Older entries may be present or absent.
 public final class IndexSnapshot {
+    /// The estimated size of the memtable nodes that an insertion copies, relative to that of its entry.
+    private static final int COPIED_NODES_FACTOR = 8;
+
+    /// The nodes of a memtable take about this fraction of its size. The rest is shared by all its roots.
+    private static final int NODES_DIVISOR = 4;
+
     private final MemTable.Root active;
     private final Layer[] olderLayers;
     private final RunSet runs;
@@ -44,6 +51,40 @@ public final class IndexSnapshot {
     /// Returns the number of entries in files, including obsolete ones.
     public long storedEntries() {
         return runs.entries();
+    }
+
+    /// Returns the size of the files.
+    public long fileBytes() {
+        return runs.fileBytes();
+    }
+
+    /// Returns the sizes of the files that this snapshot keeps open and a newer one does not.
+    public LongStream filesNotIn(IndexSnapshot newer) {
+        return runs.equals(newer.runs)
+                ? LongStream.empty()
+                : runs.runs().stream()
+                        .filter(run -> !newer.runs.runs().contains(run))
+                        .mapToLong(Run::fileBytes);
+    }
+
+    /// Returns the estimated heap that this snapshot retains and a newer one does not.
+    public long heapBytesNotIn(IndexSnapshot newer) {
+        long sum = newer.unsharedBytes(active);
+        for (var layer : olderLayers) {
+            sum += layer instanceof MemTable.Root table ? newer.unsharedBytes(table) : 0;
+        }
+        return sum;
+    }
+
+    /// The roots of one memtable have the same first revision.
+    private long unsharedBytes(MemTable.Root older) {
+        for (int i = -1; i < olderLayers.length; i++) {
+            if ((i < 0 ? active : olderLayers[i]) instanceof MemTable.Root table
+                    && table.minRevision() == older.minRevision()) {
+                return Math.clamp((table.bytes - older.bytes) * COPIED_NODES_FACTOR, 0, older.bytes / NODES_DIVISOR);
+            }
+        }
+        return older.bytes;
     }
 
     /// Returns the key's newest version at or before a main revision, which may be a tombstone; or null.
@@ -91,7 +132,7 @@ public final class IndexSnapshot {
         return liveKeys(first, end, revision, Integer.MAX_VALUE);
     }
 
-    /// Like [#live(byte[],byte[],long)], but sees the changes of revision `revision` only up to a sub revision.
+    /// Like [#liveKeys(byte[],byte[],long)], but sees the changes of `revision` only up to a sub revision.
     public KeyCursor liveKeys(byte[] first, byte[] end, long revision, int lastSub) {
         return new KeyCursor(
                 this,
@@ -103,7 +144,7 @@ public final class IndexSnapshot {
                 skipThreshold(revision, lastSub));
     }
 
-    /// Like [#live(byte[],byte[],long,int)], in descending order.
+    /// Like [#liveKeys(byte[],byte[],long,int)], in descending order.
     public DescendingKeyCursor liveKeysDescending(byte[] first, byte[] end, long revision, int lastSub) {
         return new DescendingKeyCursor(
                 this, layers(-1, revision), first, end, revision, lastSub, skipThreshold(revision, lastSub));

@@ -1,5 +1,6 @@
 package dev.cetera.index;
 
+import dev.cetera.scan.ScanMeter;
 import java.io.IOException;
 import java.util.Arrays;
 
@@ -17,6 +18,7 @@ public final class KeyCursor {
     private final int lastSub;
     private final int skipThreshold;
     private boolean started;
+    private boolean onKey;
 
     /// @param lastSub the last sub revision of `revision` that it sees
     /// @param skipThreshold the number of consecutive deleted keys after which it tries to skip ahead
@@ -42,16 +44,19 @@ public final class KeyCursor {
         if (!started) {
             started = true;
             entries.seek(first);
-        } else if (isInRange()) {
-            skipKey();
+        } else if (onKey) {
+            entries.nextKey();
         }
+        onKey = false;
         for (int deletedCount = 0; isInRange(); ) {
+            ScanMeter.charge(1);
             if (entries.version().isAfter(revision, lastSub)) {
                 entries.advance(entries.key(), revision, lastSub);
             } else if (!entries.version().tombstone() || skipThreshold == ALL_KEYS) {
+                onKey = true;
                 return true;
             } else if (++deletedCount % skipThreshold != 0 || !skipDeletedPrefix()) {
-                skipKey();
+                entries.nextKey();
             }
         }
         return false;
@@ -72,12 +77,6 @@ public final class KeyCursor {
 
     private boolean isInRange() throws IOException {
         return entries.isValid() && entries.key().compare(end) < 0;
-    }
-
-    private void skipKey() throws IOException {
-        var key = entries.key();
-        entries.next();
-        entries.advance(key, -1, 0);
     }
 
     /// Finds the shortest prefix of the current key under which no later key is live, and moves past it. A long stretch

@@ -39,7 +39,7 @@ final class MemTable {
 
     /// Returns the current contents without taking a snapshot. Valid until the next change.
     Root peek() {
-        return new Root(rootNode, minRevision);
+        return new Root(rootNode, minRevision, bytes);
     }
 
     /// Returns the estimated heap usage, which is 0 only if there is no entry.
@@ -124,7 +124,11 @@ final class MemTable {
         private final Node rootNode;
         private final long minRevision;
 
-        private Root(Node rootNode, long minRevision) {
+        /// See [MemTable#bytes].
+        final long bytes;
+
+        private Root(Node rootNode, long minRevision, long bytes) {
+            this.bytes = bytes;
             this.rootNode = rootNode;
             this.minRevision = minRevision;
         }

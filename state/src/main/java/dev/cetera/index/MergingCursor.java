@@ -34,6 +34,24 @@ final class MergingCursor extends EntryCursor {
         moveToSmallest();
     }
 
+    /// Moves past all entries of the current key.
+    void nextKey() throws IOException {
+        var key = key();
+        do {
+            var cursor = cursors[0];
+            int steps = 0;
+            do {
+                if (steps++ < STEPS_BEFORE_SEEK) {
+                    cursor.next();
+                } else {
+                    cursor.seek(key.bytes(), -1, 0);
+                }
+            } while (cursor.isOn(key));
+            reorder(0);
+        } while (cursors[0].isOn(key));
+        moveToSmallest();
+    }
+
     /// Like [#seek], but only moves forward, and is cheap for a short distance.
     void advance(EntryKey target, long main, int sub) throws IOException {
         while (isBefore(target, main, sub)) {
@@ -62,8 +80,13 @@ final class MergingCursor extends EntryCursor {
                 last = probe - 1;
             }
         }
-        System.arraycopy(cursors, from + 1, cursors, from, index - from);
-        cursors[index] = moved;
+        if (index > from) {
+            // For a few elements, a loop is faster than System.arraycopy.
+            for (int i = from; i < index; i++) {
+                cursors[i] = cursors[i + 1];
+            }
+            cursors[index] = moved;
+        }
     }
 
     private static boolean precedes(EntryCursor a, EntryCursor b) throws IOException {

@@ -1,6 +1,7 @@
 package dev.cetera.index;
 
 import dev.cetera.disk.DiskFile;
+import dev.cetera.scan.ScanMeter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -157,7 +158,7 @@ final class Run implements Layer {
 
     EntryKey key(Block block, int i) {
         var head = block.key(i);
-        int length = block.keyLength(i);
+        int length = block.isAbridged() ? block.keyLength(i) : head.length;
         var original = length == head.length ? null : block.fullBlockFor(length);
         return original == null
                 ? EntryKey.of(head)
@@ -216,6 +217,7 @@ final class Run implements Layer {
             if (isFullyCovered && child.maxRevision() <= revision) {
                 total.add(child.delta(), child.deltaBytes());
             } else if (child.minRevision() <= revision) {
+                ScanMeter.charge(isFullyCovered ? ScanMeter.BLOCK : 1);
                 count(block(child, !isFullyCovered), childFirst, childEnd, revision, total);
             }
         }

@@ -39,6 +39,9 @@ public final class Compaction {
     /// The number of consecutive revisions that are assumed to share a leaf.
     private static final int RECORDS_PER_LEAF = 8;
 
+    /// The records to scan for each one that is written meanwhile. Above 1, each compaction leaves the next less to do.
+    private static final int SCANS_PER_WRITE = 2;
+
     private final Store store;
     private final Backend backend;
     private final IndexMaintenance maintenance;
@@ -51,11 +54,13 @@ public final class Compaction {
     private final long generation;
 
     private final @Nullable CompactionHasher hasher;
+    private final long writtenAtStart;
 
     /// The key of the next record to scan; null before the first batch.
     private byte @Nullable [] nextKey;
 
     private long removedRecords;
+    private long scannedRecords;
     private boolean finished;
 
     Compaction(Store store, Backend backend, long revision, long indexRevision, @Nullable CompactionHasher hasher) {
@@ -66,6 +71,7 @@ public final class Compaction {
         this.revision = revision;
         this.indexRevision = indexRevision;
         this.hasher = hasher;
+        this.writtenAtStart = store.writtenRecords.get();
     }
 
     public long revision() {
@@ -75,6 +81,16 @@ public final class Compaction {
     /// Returns the number of records removed so far.
     public long removedRecords() {
         return removedRecords;
+    }
+
+    /// Returns whether writes have outpaced this compaction, so that its next step should follow without a pause.
+    public boolean isBehind() {
+        return scannedRecords < SCANS_PER_WRITE * (store.writtenRecords.get() - writtenAtStart);
+    }
+
+    /// Returns the number of records scanned so far.
+    public long scannedRecords() {
+        return scannedRecords;
     }
 
     /// Returns whether the backend was replaced, which aborts this compaction. The new backend records its own
@@ -126,6 +142,7 @@ public final class Compaction {
             return true;
         }
         removedRecords += batch.removedKeys.size();
+        scannedRecords += batch.scanned;
         // Advance only after the purge, so that a step that failed for lack of disk space can be retried.
         nextKey = batch.resumeKey;
         if (batch.isLast) {
@@ -143,6 +160,7 @@ public final class Compaction {
         final TreeSet<byte[]> removedKeys = new TreeSet<>(Arrays::compareUnsigned);
         final Set<Revision> leaves = new HashSet<>();
         RecordSums sums = RecordSums.EMPTY;
+        int scanned;
         long bytes;
         boolean isLast;
 
@@ -177,10 +195,10 @@ public final class Compaction {
             var cursor = snapshot.cursor(Bucket.KEY);
             var lookups = snapshot.lookupCursor(Bucket.KEY);
             long maxBytes = store.limits().compactionBatchBytes();
-            int scanned = 0;
+
             for (var hasNext = cursor.seek(resumeKey);
-                    hasNext && scanned < maxRecords && batch.bytes < maxBytes;
-                    scanned++) {
+                    hasNext && batch.scanned < maxRecords && batch.bytes < maxBytes;
+                    batch.scanned++) {
                 var key = cursor.key();
                 if (!Revision.isKey(key)) {
                     throw store.verifier().corrupt("invalid revision in bucket key");
@@ -194,7 +212,7 @@ public final class Compaction {
                 examineRecord(view.index(), key, record, batch, lookups);
                 hasNext = cursor.next();
             }
-            batch.isLast = scanned < maxRecords && batch.bytes < maxBytes;
+            batch.isLast = batch.scanned < maxRecords && batch.bytes < maxBytes;
             batch.resumeKey = resumeKey;
         }
         return batch;

@@ -17,6 +17,20 @@ public record KvHash(int hash, long revision, long compactRevision, boolean ambi
         this(hash, revision, compactRevision, false);
     }
 
+    /// Hashes a view whose reads all use one backend snapshot. The sum of all checksums verifies the records without
+    /// a lookup for each. If it differs, a second pass finds the damaged record.
+    static KvHash compute(Store store, View view, long revision, boolean tombstoneFirst) throws IOException {
+        try (var log = RevisionLog.summing(view, store)) {
+            var hash = compute(log, view, revision, tombstoneFirst);
+            if (log.sumsMatch()) {
+                return hash;
+            }
+        }
+        try (var log = new RevisionLog(view, store, 0)) {
+            return compute(log, view, revision, tombstoneFirst);
+        }
+    }
+
     /// Hashes a revision log from its start. Records that the compaction has removed or will remove are skipped: at
     /// or below the compact revision, only each key's newest revision as of `revision` counts, and no tombstone
     /// does. If no key is live at `revision`, etcd hashes everything that the compaction left in its backend. To
@@ -24,7 +38,8 @@ public record KvHash(int hash, long revision, long compactRevision, boolean ambi
     /// the compact revision.
     ///
     /// @param tombstoneFirst see [#hasLiveKey]
-    static KvHash compute(RevisionLog log, View view, long revision, boolean tombstoneFirst) throws IOException {
+    private static KvHash compute(RevisionLog log, View view, long revision, boolean tombstoneFirst)
+            throws IOException {
         var crc = new CRC32C();
         crc.update(Bucket.KEY.bytes());
         boolean anyLiveKey = hasLiveKey(view, revision, tombstoneFirst);

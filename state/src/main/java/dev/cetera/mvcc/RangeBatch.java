@@ -82,7 +82,7 @@ public final class RangeBatch {
 
     private Result readRange(View view, RecordReader reader, RangePosition position)
             throws IOException, RecordReader.StaleViewException {
-        var scan = new RangeScan(view, RangeCursor.completeRecords(reader), position, () -> false);
+        var scan = new RangeScan(view, completeRecords(reader), position);
         if (position.spec().maxVisited() == 0) {
             return new Result(List.of(), false, scan.count(), view.revision(), false);
         }
@@ -92,6 +92,17 @@ public final class RangeBatch {
         reader.requireComplete();
         var summary = scan.summarize(Long.MAX_VALUE, Long.MAX_VALUE);
         return new Result(Objects.requireNonNull(summary.kvs()), summary.more(), scan.count(), view.revision(), false);
+    }
+
+    /// Adapts a reader that must pass [RecordReader#requireComplete] before its first read.
+    private static SortedVersions.Records completeRecords(RecordReader reader) {
+        return version -> {
+            try {
+                return reader.read(version);
+            } catch (RecordReader.StaleViewException e) {
+                throw new IllegalStateException("data is missing from a backend snapshot", e);
+            }
+        };
     }
 
     /// Opens a cursor over the deferred reads, of which there must be one. The caller must close it.

@@ -1,21 +1,22 @@
 package dev.cetera.mvcc;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.api.Refusal;
-import dev.cetera.mvcc.RecordReader.StaleViewException;
+import dev.cetera.scan.ScanAbortedException;
+import dev.cetera.scan.ScanMeter;
 import dev.cetera.schema.KeyValue;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the key-values of one or more ranges, one range after the other and in chunks, so that unread data uses no
 /// memory. The caller first has the cursor [#measure] the result, because a response starts with its length.
 ///
-/// Until it is closed, the cursor holds a backend snapshot and the index files. Neither a compaction nor a replacement
-/// of the file can affect it between chunks, and the file cannot reuse pages in the meantime.
+/// Until it is closed, the cursor holds a [ReadPin], so neither a compaction nor a replacement of the file can affect
+/// it. Once that is evicted, reads throw [ScanAbortedException]. An aborted read closes the cursor.
 ///
 /// Thread-safe: any thread may close the cursor, without waiting for a read in progress. The other methods are called
 /// sequentially, on any thread.
@@ -28,8 +29,8 @@ public final class RangeCursor implements Closeable {
     /// @param count the number of keys in the range, before the filter and the limit
     public record Part(long kvCount, long bytes, boolean more, long count) {}
 
-    private final View view;
-    private final RecordReader reader;
+    private final long revision;
+    private final ReadPin pin;
     private final List<RangeScan> scans = new ArrayList<>();
 
     // State confined to the thread that reads; the lock taken before and after each read publishes it
@@ -48,37 +49,23 @@ public final class RangeCursor implements Closeable {
     /// The number of key-values not yet returned.
     private long remainingKvs;
 
-    @GuardedBy("this")
-    private Runnable releaseSortMemory = () -> {};
+    private final AtomicReference<Runnable> releaseSortMemory = new AtomicReference<>(() -> {});
 
-    /// Whether a read is in progress, which needs the backend snapshot until it ends.
-    @GuardedBy("this")
-    private boolean reading;
-
-    @GuardedBy("this")
-    private boolean released;
-
-    /// Written under the lock; the thread that reads checks it without the lock.
-    private volatile boolean closed;
-
-    /// Takes ownership of the reader, and of one reference to the view's index.
-    private RangeCursor(View view, RecordReader reader, List<RangePosition> ranges) {
-        this.view = view;
-        this.reader = reader;
+    private RangeCursor(View view, ReadPin pin, List<RangePosition> ranges) {
+        this.revision = view.revision();
+        this.pin = pin;
         for (var range : ranges) {
-            scans.add(new RangeScan(view, completeRecords(reader), range, () -> closed));
+            scans.add(new RangeScan(view.withoutTail(), pin::readRecord, range));
         }
+        pin.onRelease(() -> {
+            scans.clear();
+            versions = () -> null;
+            releaseSortMemory();
+        });
     }
 
-    /// Adapts a reader that must pass [RecordReader#requireComplete] before its first read.
-    static SortedVersions.Records completeRecords(RecordReader reader) {
-        return version -> {
-            try {
-                return reader.read(version);
-            } catch (StaleViewException e) {
-                throw new IllegalStateException("data is missing from a backend snapshot", e);
-            }
-        };
+    private void releaseSortMemory() {
+        releaseSortMemory.getAndSet(() -> {}).run();
     }
 
     /// Opens a cursor over one range of the latest view. Fails with the same errors as [View#range].
@@ -100,35 +87,43 @@ public final class RangeCursor implements Closeable {
         if (!view.index().retain()) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
-        var reader = new RecordReader(store, view, oldestRevision);
-        RangeCursor cursor = null;
-        try {
-            reader.requireComplete();
-            cursor = new RangeCursor(view, reader, ranges);
-            return new Outcome.Success<>(cursor);
-        } catch (StaleViewException _) {
+        var snapshot = view.openBackend();
+        var pin = new ReadPin(store, ReadPin.Kind.RANGE, snapshot, view, oldestRevision);
+        // A compaction is published in a view before it removes any record.
+        if (!view.isOf(snapshot) || oldestRevision < store.view().compactRevision()) {
+            pin.close();
             return new Outcome.Refused<>(Refusal.COMPACTED);
-        } finally {
-            if (cursor == null) {
-                reader.close();
-                view.index().release();
-            }
+        }
+        var cursor = new RangeCursor(view, pin, ranges);
+        store.pins().add(pin);
+        return new Outcome.Success<>(cursor);
+    }
+
+    private <T> T read(ScanMeter.Read<T> read) throws IOException {
+        try {
+            return pin.read(read);
+        } catch (IOException | RuntimeException e) {
+            close();
+            releaseSortMemory(); // it may have been granted after an eviction
+            throw e;
         }
     }
 
     /// Returns the store revision of the cursor's view.
     public long revision() {
-        return view.revision();
+        return revision;
     }
 
     /// Returns the memory with which each sort takes one scan; 0 if all ranges are in key order. Must precede any
     /// close.
     public long preferredSortBytes() throws IOException {
-        long maxSortBytes = 0;
-        for (var scan : scans) {
-            maxSortBytes = Math.max(maxSortBytes, scan.sortBytes());
-        }
-        return maxSortBytes;
+        return read(() -> {
+            long maxSortBytes = 0;
+            for (var scan : scans) {
+                maxSortBytes = Math.max(maxSortBytes, scan.sortBytes());
+            }
+            return maxSortBytes;
+        });
     }
 
     /// Computes the size of the result. Must be called once, before any close and before the methods below.
@@ -137,11 +132,8 @@ public final class RangeCursor implements Closeable {
     /// @param grantedSortBytes the memory that sorts may use
     /// @param release run when the cursor no longer uses that memory
     public void measure(long maxInlineBytes, long grantedSortBytes, Runnable release) throws IOException {
-        synchronized (this) {
-            releaseSortMemory = release;
-            reading = true;
-        }
-        try {
+        releaseSortMemory.set(release);
+        remainingKvs = read(() -> {
             sortBytes = grantedSortBytes;
             var inlineKvs = new ArrayList<KeyValue>();
             for (var scan : scans) {
@@ -152,10 +144,9 @@ public final class RangeCursor implements Closeable {
                 inlineKvs.addAll(Objects.requireNonNullElse(summary.kvs(), List.of()));
             }
             allKvs = bytes <= maxInlineBytes ? inlineKvs : null;
-            remainingKvs = allKvs == null ? kvCount : 0;
-        } finally {
-            endRead();
-        }
+            return allKvs == null ? kvCount : 0L;
+        });
+        closeIfExhausted();
     }
 
     /// Returns the size of each range's result.
@@ -182,22 +173,21 @@ public final class RangeCursor implements Closeable {
     /// Returns the next chunk: at least one key-value, and as many as it takes to reach `maxBytes` bytes. Returns an
     /// empty list after the last chunk and once the cursor is closed, never a partial chunk.
     public List<KeyValue> next(long maxBytes) throws IOException {
-        synchronized (this) {
-            if (closed) {
+        try {
+            var chunk = pin.read(() -> readChunk(maxBytes));
+            closeIfExhausted();
+            return chunk;
+        } catch (ScanAbortedException e) {
+            if (pin.isClosedByReader()) {
                 return List.of();
             }
-            reading = true;
-        }
-        try {
-            return readChunk(maxBytes);
-        } finally {
-            endRead();
+            close();
+            throw e;
         }
     }
 
-    private synchronized void endRead() {
-        reading = false;
-        if (closed || remainingKvs == 0) {
+    private void closeIfExhausted() {
+        if (remainingKvs == 0) {
             close();
         }
     }
@@ -206,43 +196,30 @@ public final class RangeCursor implements Closeable {
         var chunk = new ArrayList<KeyValue>();
         for (long chunkBytes = 0; chunkBytes < maxBytes && remainingKvs > 0; remainingKvs--) {
             var kv = nextExpected();
-            if (kv == null) {
-                return List.of();
-            }
             chunkBytes += kv.repeatedFieldBytes();
             chunk.add(kv);
         }
         return chunk;
     }
 
-    /// Returns the next key-value of the result, which must exist. Returns null once the cursor is closed.
-    private @Nullable KeyValue nextExpected() throws IOException {
+    /// Returns the next key-value of the result, which must exist.
+    private KeyValue nextExpected() throws IOException {
         while (remainingInPart == 0) {
             remainingInPart = parts.get(++currentPart).kvCount();
             versions = scans.get(currentPart).inOrder(sortBytes);
         }
         remainingInPart--;
         var version = versions.next();
-        if (closed) {
-            return null;
-        }
         if (version == null) {
             throw new IllegalStateException("data is missing from a store view");
         }
-        return scans.get(currentPart).read(version);
+        return scans.get(currentPart).read(versions, version);
     }
 
     /// Releases the backend snapshot, the index and the sort's memory, or leaves that to a read in progress. Unread
     /// key-values are discarded.
     @Override
-    public synchronized void close() {
-        closed = true;
-        if (!reading && !released) {
-            released = true;
-            versions = () -> null;
-            reader.close();
-            view.index().release();
-            releaseSortMemory.run();
-        }
+    public void close() {
+        pin.close();
     }
 }

@@ -1,15 +1,16 @@
 package dev.cetera.mvcc;
 
+import com.google.protobuf.ByteString;
 import dev.cetera.index.KeyVersion;
+import dev.cetera.scan.ScanMeter;
 import dev.cetera.schema.KeyValue;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Reads one range from a view: scans it in either direction, filters, sorts, and applies the limit. Filters and all
-/// sort keys but the value come from the index. Confined to one thread at a time.
+/// Reads one range from a view: scans it in either direction, filters, sorts, and applies the limit. Filters, results
+/// without values, and all sort keys but the value come from the index. Confined to one thread at a time.
 final class RangeScan {
     /// The size of a result.
     ///
@@ -27,19 +28,17 @@ final class RangeScan {
     private final RangePosition position;
     private final RangeSpec spec;
     private final RangeQuery query;
-    private final BooleanSupplier cancelled;
+
     private long count;
 
     /// @param view its index must be retained
     /// @param records must have all records of the position
-    /// @param cancelled ends each iteration early
-    RangeScan(View view, SortedVersions.Records records, RangePosition position, BooleanSupplier cancelled) {
+    RangeScan(View view, SortedVersions.Records records, RangePosition position) {
         this.view = view;
         this.records = records;
         this.position = position;
         this.spec = position.spec();
         this.query = spec.query();
-        this.cancelled = cancelled;
         this.count = position.count();
     }
 
@@ -93,11 +92,14 @@ final class RangeScan {
         var kvs = new ArrayList<KeyValue>();
         var version = versions.next();
         for (; version != null && kvCount < maxKvs; version = versions.next()) {
-            var keyOnlyKv = spec.keysOnly() ? read(version) : null;
             kvCount++;
-            bytes += keyOnlyKv == null ? KeyValue.repeatedFieldBytes(version.bytes()) : keyOnlyKv.repeatedFieldBytes();
+            bytes += KeyValue.repeatedFieldBytes(spec.keysOnly() ? keyOnlyBytes(versions, version) : version.bytes());
             if (bytes <= maxInlineBytes) {
-                var _ = keyOnlyKv == null ? unread.add(version) : kvs.add(keyOnlyKv);
+                var _ = spec.keysOnly() ? kvs.add(read(versions, version)) : unread.add(version);
+            } else {
+                // A long scan must not hold these while it is paused.
+                unread.clear();
+                kvs.clear();
             }
         }
         boolean more = version != null;
@@ -108,9 +110,23 @@ final class RangeScan {
             return new Summary(kvCount, bytes, more, null);
         }
         for (var unreadVersion : unread) {
-            kvs.add(read(unreadVersion));
+            kvs.add(records.read(unreadVersion));
         }
         return new Summary(kvCount, bytes, more, kvs);
+    }
+
+    private int keyOnlyBytes(Versions versions, KeyVersion version) throws IOException {
+        var indexKey = versions.indexKey();
+        if (indexKey == null) {
+            return read(versions, version).encoded().length;
+        }
+        ScanMeter.chargeBytes(indexKey.length);
+        return KeyValue.encodedBytes(
+                indexKey.length - IndexKeys.KEY_PREFIX_BYTES,
+                version.createRevision(),
+                version.main(),
+                version.version(),
+                version.lease());
     }
 
     /// Starts an iteration in the order of the result, which continues beyond the limit.
@@ -118,10 +134,17 @@ final class RangeScan {
         return spec.needsSort() ? new SortedVersions(this::candidates, spec, records, sortBytes) : candidates();
     }
 
-    /// Returns a version's key-value in the form of the result.
-    KeyValue read(KeyVersion version) throws IOException {
-        var kv = records.read(version);
-        return spec.keysOnly() ? kv.withoutValue() : kv;
+    /// Returns the key-value of an iteration's last version, in the form of the result.
+    KeyValue read(Versions versions, KeyVersion version) throws IOException {
+        var indexKey = spec.keysOnly() ? versions.indexKey() : null;
+        if (indexKey == null) {
+            var kv = records.read(version);
+            return spec.keysOnly() ? kv.withoutValue() : kv;
+        }
+        ScanMeter.chargeBytes(indexKey.length);
+        var key = IndexKeys.stripPrefix(indexKey, IndexKeys.KEY_PREFIX_BYTES);
+        return KeyValue.put(
+                key, version.createRevision(), version.main(), version.version(), ByteString.EMPTY, version.lease());
     }
 
     /// Starts an iteration over the versions that pass the filter, up to the number of candidates.
@@ -133,7 +156,7 @@ final class RangeScan {
 
             @Override
             public @Nullable KeyVersion next() throws IOException {
-                while (remaining > 0 && !cancelled.getAsBoolean()) {
+                while (remaining > 0) {
                     var version = live.next();
                     if (version == null || filter == null || filter.test(version)) {
                         remaining--;
@@ -141,6 +164,11 @@ final class RangeScan {
                     }
                 }
                 return null;
+            }
+
+            @Override
+            public byte @Nullable [] indexKey() throws IOException {
+                return live.indexKey();
             }
         };
     }
@@ -151,9 +179,29 @@ final class RangeScan {
         var end = IndexKeys.rangeEnd(query.exclusiveEnd());
         if (spec.order().descending() && !spec.needsSort()) {
             var keys = view.index().liveKeysDescending(first, end, position.revision(), position.lastSub());
-            return () -> keys.next() ? keys.version() : null;
+            return new Versions() {
+                @Override
+                public @Nullable KeyVersion next() throws IOException {
+                    return keys.next() ? keys.version() : null;
+                }
+
+                @Override
+                public byte[] indexKey() throws IOException {
+                    return keys.key();
+                }
+            };
         }
         var keys = view.index().liveKeys(first, end, position.revision(), position.lastSub());
-        return () -> keys.next() ? keys.version() : null;
+        return new Versions() {
+            @Override
+            public @Nullable KeyVersion next() throws IOException {
+                return keys.next() ? keys.version() : null;
+            }
+
+            @Override
+            public byte[] indexKey() throws IOException {
+                return keys.key();
+            }
+        };
     }
 }

@@ -2,6 +2,7 @@ package dev.cetera.mvcc;
 
 import dev.cetera.bolt.Cursor;
 import dev.cetera.index.KeyVersion;
+import dev.cetera.scan.ScanMeter;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.Revision;
@@ -38,7 +39,18 @@ final class RecordReader implements AutoCloseable {
         this.revision = revision;
     }
 
+    /// Creates a reader that takes ownership of a snapshot.
+    RecordReader(Store store, View view, long revision, Snapshot snapshot) {
+        this(store, view, revision);
+        this.snapshot = snapshot;
+    }
+
     KeyValue read(KeyVersion version) throws IOException, StaleViewException {
+        ScanMeter.chargeRecord(version.bytes());
+        return readUnmetered(version);
+    }
+
+    KeyValue readUnmetered(KeyVersion version) throws IOException, StaleViewException {
         var tail = view.tail();
         var tailKv = version.main() >= tail.firstMain() ? tail.find(version.main(), version.sub()) : null;
         if (tailKv != null) {

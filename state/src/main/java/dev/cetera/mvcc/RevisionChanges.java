@@ -6,6 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The changes that one revision made to a range of keys, read in steps and as often as needed. Until it is closed,
 /// neither a compaction nor a replacement of the backend changes what it returns. Confined to one thread at a time.
+///
+/// Reads throw [dev.cetera.scan.ScanAbortedException] once the store has evicted this reader.
 public interface RevisionChanges extends AutoCloseable {
     /// The position after the last change. The first position is 0.
     long END = Long.MAX_VALUE;

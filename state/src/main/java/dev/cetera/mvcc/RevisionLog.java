@@ -1,8 +1,10 @@
 package dev.cetera.mvcc;
 
 import dev.cetera.bolt.Cursor;
+import dev.cetera.scan.ScanMeter;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
+import dev.cetera.schema.RecordSums;
 import dev.cetera.schema.Revision;
 import dev.cetera.schema.Snapshot;
 import java.io.Closeable;
@@ -32,13 +34,19 @@ final class RevisionLog implements Closeable {
     private @Nullable Revision previous;
     private int nextInTail;
 
+    /// The sum of the records that were read, if the log verifies them together; otherwise null.
+    private @Nullable RecordSums sums;
+
+    /// The key of the last record in `sums`.
+    private byte[] lastSummedKey = {};
+
     private byte[] key = {};
 
     /// The current change, as the backend or the tail holds it.
     private KeyValue current = KeyValue.of(new byte[0]);
 
     RevisionLog(View view, Store store, long fromRevision) throws IOException {
-        this(view, store, store.snapshot(), new Revision(Math.max(0, fromRevision), 0));
+        this(view, store, view.openBackend(), new Revision(Math.max(0, fromRevision), 0));
     }
 
     /// Starts at any change of a revision.
@@ -58,6 +66,34 @@ final class RevisionLog implements Closeable {
         cursor = first <= lastInBackend ? snapshot.cursor(Bucket.KEY) : null;
     }
 
+    /// Opens the whole log. Its records are unverified unless [#sumsMatch] returns true afterward.
+    static RevisionLog summing(View view, Store store) throws IOException {
+        var log = new RevisionLog(view, store, 0);
+        log.sums = RecordSums.EMPTY;
+        return log;
+    }
+
+    /// Reads the rest of the backend, and returns whether all its records have the checksum of its annotation.
+    boolean sumsMatch() throws IOException {
+        var annotation = snapshot.annotation();
+        var total = sums;
+        if (total == null || annotation == null || !annotation.hasRecordSums()) {
+            return false;
+        }
+        var rest = snapshot.cursor(Bucket.KEY);
+        for (boolean hasNext = rest.seek(Arrays.copyOf(lastSummedKey, lastSummedKey.length + 1));
+                hasNext;
+                hasNext = rest.next()) {
+            var record = rest.value();
+            ScanMeter.chargeRecord(record.length);
+            if (!Revision.isKey(rest.key())) {
+                return false;
+            }
+            total = total.plus(rest.key(), record);
+        }
+        return total.equals(annotation.recordSums());
+    }
+
     /// Returns false if the backend was replaced after the view was taken, in which case this log is invalid.
     boolean isOf(View readerView) {
         return readerView.isOf(snapshot);
@@ -65,6 +101,7 @@ final class RevisionLog implements Closeable {
 
     /// Advances to the next change. Returns false if there is none up to the view's revision.
     boolean next() throws IOException {
+        ScanMeter.chargeRecord(current.encoded().length);
         if (cursor != null && nextInBackend(cursor)) {
             return true;
         }
@@ -91,7 +128,13 @@ final class RevisionLog implements Closeable {
         var revision = Revision.of(nextKey);
         if (revision.main() <= lastInBackend) {
             current = KeyValue.of(records.value());
-            var _ = verifier.verify(view.index(), nextKey, current);
+            // A reader parses only the records up to the compact revision.
+            if (sums != null && (revision.main() > view.compactRevision() || current.isWellFormed())) {
+                sums = sums.plus(nextKey, current.encoded());
+                lastSummedKey = nextKey;
+            } else {
+                var _ = verifier.verify(view.index(), nextKey, current);
+            }
         }
         var last = previousRevision == null ? revisionBeforeStart() : previousRevision;
         var expected = last.main() < firstComplete ? new Revision(firstComplete - 1, 0) : last;

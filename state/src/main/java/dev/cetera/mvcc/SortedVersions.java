@@ -1,6 +1,7 @@
 package dev.cetera.mvcc;
 
 import dev.cetera.index.KeyVersion;
+import dev.cetera.scan.ScanMeter;
 import dev.cetera.schema.KeyValue;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -139,6 +140,7 @@ final class SortedVersions implements Versions {
     }
 
     private int compare(Item a, Item b) {
+        ScanMeter.charge(1);
         int bySortKey = order.descending() ? compareSortKeys(b, a) : compareSortKeys(a, b);
         return bySortKey != 0 ? bySortKey : Integer.compare(a.position, b.position);
     }

@@ -44,6 +44,8 @@ public final class Store implements Closeable {
     private final IndexSettings settings;
     private final RecordVerifier verifier;
     private final IncomingRuns incomingRuns;
+    private final ReadPins pins;
+    private final RetainedHistory retainedHistory;
 
     /// The indexes of replaced backend files, whose files [#maintain] deletes.
     private final Queue<IndexMaintenance> replacedIndexes = new ConcurrentLinkedQueue<>();
@@ -63,7 +65,10 @@ public final class Store implements Closeable {
     private volatile boolean spilling;
     private final AtomicLong spillSteps = new AtomicLong();
 
-    @SuppressWarnings("this-escape") // the view only stores the reference
+    /// The number of records that transactions have written since the start.
+    final AtomicLong writtenRecords = new AtomicLong();
+
+    @SuppressWarnings("this-escape") // each of its parts only stores the reference
     private Store(
             Backend backend, StoreLimits limits, IndexDirectory directory, IndexSettings settings, LoadedIndex loaded) {
         this.backend = backend;
@@ -72,6 +77,8 @@ public final class Store implements Closeable {
         this.settings = settings;
         this.verifier = new RecordVerifier(backend.path());
         this.incomingRuns = new IncomingRuns(directory);
+        this.pins = new ReadPins(this, backend);
+        this.retainedHistory = new RetainedHistory(this);
         this.index = attach(loaded);
         view = new View(this, index.snapshot(), tail.slice(), loaded.revision, loaded.finishedCompaction);
     }
@@ -139,6 +146,7 @@ public final class Store implements Closeable {
         var hasher = computeHash && backend.size() <= limits.maxHashedBackendBytes()
                 ? new CompactionHasher(revision, view.compactRevision(), compactionHashes)
                 : null;
+        retainedHistory.beforeCompaction(view, revision);
         return new Outcome.Success<>(acceptCompaction(revision, hasher));
     }
 
@@ -167,6 +175,7 @@ public final class Store implements Closeable {
         var compactRevision = Math.max(loaded.finishedCompaction, loaded.scheduledCompaction);
         view = new View(this, index.snapshot(), tail.slice(), loaded.revision, compactRevision);
         oldIndex.release();
+        retainedHistory.releaseBefore(Long.MAX_VALUE);
         replacedIndexes.add(oldIndex.maintenance());
         return resumeCompaction(loaded);
     }
@@ -196,7 +205,14 @@ public final class Store implements Closeable {
 
     /// Returns the store as the current transaction sees it. Valid until the transaction's next change.
     View peek(long revision, @Nullable WriteThrough uncommitted) {
-        return new View(this, index.peek(), tail.slice(), revision, view.compactRevision(), uncommitted);
+        return new View(
+                this,
+                index.peek(),
+                tail.slice(),
+                revision,
+                view.compactRevision(),
+                generation(),
+                uncommitted == null ? null : uncommitted::snapshot);
     }
 
     KeyIndex index() {
@@ -288,6 +304,7 @@ public final class Store implements Closeable {
     @Override
     public void close() throws IOException {
         closed = true;
+        retainedHistory.retainFrom(Long.MAX_VALUE);
         index.close();
         for (var oldIndex : replacedIndexes) {
             oldIndex.close();
@@ -295,6 +312,14 @@ public final class Store implements Closeable {
     }
 
     // Thread-safe methods
+
+    public ReadPins pins() {
+        return pins;
+    }
+
+    public RetainedHistory retainedHistory() {
+        return retainedHistory;
+    }
 
     /// Returns the destination of index files that other members send.
     public IncomingRuns incomingRuns() {
@@ -426,6 +451,29 @@ public final class Store implements Closeable {
         });
     }
 
+    /// Like [#read], for a read that may take long and is therefore subject to [eviction][ReadPins].
+    public <T> Outcome<T> scan(Reader<T> reader) throws IOException {
+        return read(currentView -> withPin(ReadPin.Kind.TRANSACTION, currentView, reader::read));
+    }
+
+    private <T extends @Nullable Object> T withPin(ReadPin.Kind kind, View retainedView, ViewFunction<T> function)
+            throws IOException {
+        var snapshot = snapshot();
+        var _ = retainedView.index().retain();
+        try (var pin = pins.add(new ReadPin(this, kind, snapshot, retainedView, 0))) {
+            return pin.read(() -> function.apply(pin.view()));
+        }
+    }
+
+    /// Like [Backend#hash], but subject to [eviction][ReadPins].
+    public int hashBackend() throws IOException {
+        backend.commit();
+        var snapshot = snapshot();
+        try (var pin = pins.pin(ReadPin.Kind.HASH, snapshot)) {
+            return pin.read(snapshot::hash);
+        }
+    }
+
     /// Returns the version of a key that precedes the given one, for an event's `prev_kv`. Returns null if there
     /// was none or it is compacted.
     public @Nullable KeyValue previousKv(KeyValue kv) throws IOException {
@@ -466,8 +514,8 @@ public final class Store implements Closeable {
     ///
     /// @param end as in [RangeQuery]
     public Outcome<RevisionChanges> changes(long revision, byte[] key, byte[] end) throws IOException {
-        return read(currentView ->
-                StoredRevision.open(this, currentView, revision, key, RangeQuery.exclusiveEnd(key, end)));
+        return read(currentView -> StoredRevision.open(
+                this, currentView, revision, key, RangeQuery.exclusiveEnd(key, end), () -> view.compactRevision()));
     }
 
     /// Reads the history from one view. The result is invalid if the view is no longer current afterward.
@@ -498,7 +546,7 @@ public final class Store implements Closeable {
     ///
     /// @param allowCompactRevision whether those rules apply; `revision` may then be the compact revision itself
     public Outcome<KvHash> hashKv(long revision, boolean allowCompactRevision) throws IOException {
-        return retryUntilResult(currentView -> {
+        ViewFunction<@Nullable Outcome<KvHash>> hash = currentView -> {
             var hashRevision = revision == 0 ? currentView.revision() : revision;
             if (hashRevision > currentView.revision()) {
                 return new Outcome.Refused<>(Refusal.FUTURE_REVISION);
@@ -509,14 +557,16 @@ public final class Store implements Closeable {
                             : hashRevision <= currentView.compactRevision())) {
                 return new Outcome.Refused<>(Refusal.COMPACTED);
             }
-            try (var changes = new RevisionLog(currentView, this, 0)) {
-                // A compaction accepted after the view was taken may already have removed records that must be hashed.
-                return changes.isOf(currentView) && view.compactRevision() == currentView.compactRevision()
-                        ? new Outcome.Success<>(
-                                KvHash.compute(changes, currentView, hashRevision, allowCompactRevision))
+            // The pin keeps one backend snapshot. A compaction accepted before that was opened may have removed
+            // records.
+            try (var snapshot = currentView.openBackend()) {
+                return currentView.isOf(snapshot) && view.compactRevision() == currentView.compactRevision()
+                        ? new Outcome.Success<>(KvHash.compute(this, currentView, hashRevision, allowCompactRevision))
                         : null;
             }
-        });
+        };
+        return retryUntilResult(
+                currentView -> this.<@Nullable Outcome<KvHash>>withPin(ReadPin.Kind.HASH, currentView, hash));
     }
 
     /// Returns the generation of the backend that the latest view belongs to.

@@ -3,16 +3,15 @@ package dev.cetera.mvcc;
 import dev.cetera.api.Refusal;
 import dev.cetera.index.KeyCursor;
 import dev.cetera.index.KeyVersion;
-import dev.cetera.mvcc.RecordReader.StaleViewException;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.Revision;
-import dev.cetera.schema.Snapshot;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Reads [RevisionChanges] from a backend snapshot and the index files, which it holds until it is closed. Between
+/// Reads [RevisionChanges] from a [ReadPin], which it holds until it is closed. Between
 /// scans it keeps no record in memory. Confined to one thread at a time.
 ///
 /// Records are ordered by sub revision, not by key. The first scans therefore search the index for the span of sub
@@ -26,14 +25,13 @@ final class StoredRevision implements RevisionChanges {
     private static final int COST_PER_RECORD = 2;
 
     private final Store store;
-    private final View view;
-    private final Snapshot snapshot;
+    private final ReadPin pin;
     private final long revision;
     private final byte[] first;
     private final byte @Nullable [] end;
 
-    /// Null if the preceding revision is compacted.
-    private @Nullable RecordReader previousRecords;
+    /// False if the preceding revision is compacted.
+    private final boolean hasPrevious;
 
     /// Null once the span is final.
     private @Nullable KeyCursor searchCursor;
@@ -43,66 +41,64 @@ final class StoredRevision implements RevisionChanges {
     private long lastSub = -1;
     private long examinedCount;
 
-    private StoredRevision(Store store, View view, long revision, byte[] first, byte @Nullable [] end) {
+    private StoredRevision(
+            Store store, ReadPin pin, long revision, byte[] first, byte @Nullable [] end, boolean hasPrevious) {
         this.store = store;
-        this.view = view;
+        this.pin = pin;
         this.revision = revision;
         this.first = first;
         this.end = end;
-        this.snapshot = store.snapshot();
+        this.hasPrevious = hasPrevious;
+        pin.onRelease(() -> searchCursor = null);
     }
 
     /// Opens a revision, or fails if it is compacted or the view is out of date.
     ///
     /// @param end exclusive; null if there is none
-    static Outcome<RevisionChanges> open(Store store, View view, long revision, byte[] first, byte @Nullable [] end)
+    /// @param compactRevision returns the newest compaction that can have affected the view's backend snapshots
+    static Outcome<RevisionChanges> open(
+            Store store, View view, long revision, byte[] first, byte @Nullable [] end, LongSupplier compactRevision)
             throws IOException {
         var refusal = view.checkRevision(revision);
         if (refusal != null || !view.index().retain()) {
             return new Outcome.Refused<>(refusal == null ? Refusal.COMPACTED : refusal);
         }
-        var changes = new StoredRevision(store, view, revision, first, end);
-        boolean isComplete = false;
+        var pin = new ReadPin(store, ReadPin.Kind.REVISION, view.openBackend(), view, revision - 1);
         try {
-            isComplete = changes.begin();
-            return isComplete ? new Outcome.Success<>(changes) : new Outcome.Refused<>(Refusal.COMPACTED);
-        } finally {
-            if (!isComplete) {
-                changes.close();
+            // A compaction is published before it removes any record.
+            long compacted = compactRevision.getAsLong();
+            if (!view.isCurrent() || revision < compacted) {
+                pin.close();
+                return new Outcome.Refused<>(Refusal.COMPACTED);
             }
+            var changes = new StoredRevision(store, pin, revision, first, end, revision > compacted);
+            changes.searchCursor = view.index().changedSince(IndexKeys.of(first), IndexKeys.rangeEnd(end), revision);
+            changes.searchBudget = COST_PER_RECORD * changes.countRecords();
+            store.pins().add(pin);
+            return new Outcome.Success<>(changes);
+        } catch (IOException | RuntimeException e) {
+            pin.close();
+            throw e;
         }
-    }
-
-    /// Returns whether the snapshot has the revision. A compaction is published before it removes any record.
-    private boolean begin() throws IOException {
-        var reader = new RecordReader(store, view, revision - 1);
-        try {
-            reader.requireComplete();
-            previousRecords = reader;
-        } catch (StaleViewException _) {
-            reader.close();
-        }
-        if (!view.isOf(snapshot) || !view.isCurrent() || revision < store.view().compactRevision()) {
-            return false;
-        }
-        searchCursor = view.index().changedSince(IndexKeys.of(first), IndexKeys.rangeEnd(end), revision);
-        searchBudget = COST_PER_RECORD * countRecords();
-        return true;
     }
 
     /// Returns the number of records that the revision had before any compaction, as an estimate.
     private long countRecords() throws IOException {
-        var tail = view.tail();
+        var tail = pin.view().tail();
         if (revision >= tail.firstMain()) {
             return (long) tail.position(revision + 1) - tail.position(revision);
         }
-        var records = snapshot.cursor(Bucket.KEY);
+        var records = pin.snapshot().cursor(Bucket.KEY);
         var _ = records.seek(Revision.putKey(revision + 1, 0));
         return records.prev() && Revision.isKey(records.key()) ? Revision.subOf(records.key()) + 1 : 0;
     }
 
     @Override
     public long scan(long position, int maxSteps, Visitor visitor) throws IOException {
+        return pin.read(() -> scanPinned(position, maxSteps, visitor));
+    }
+
+    private long scanPinned(long position, int maxSteps, Visitor visitor) throws IOException {
         long examinedLimit = examinedCount + maxSteps;
         for (var keys = searchCursor; keys != null; keys = searchCursor) {
             if (examinedCount >= examinedLimit) {
@@ -115,7 +111,7 @@ final class StoredRevision implements RevisionChanges {
         if (nextSub > lastSub) {
             return END;
         }
-        var log = new RevisionLog(view, store, snapshot, new Revision(revision, nextSub));
+        var log = new RevisionLog(pin.view(), store, pin.snapshot(), new Revision(revision, nextSub));
         while (nextSub <= lastSub && log.next() && log.main() == revision) {
             var event = log.event();
             if (examinedCount++ >= examinedLimit || (isInRange(event.kv().key()) && !visitor.visit(log.sub(), event))) {
@@ -138,11 +134,11 @@ final class StoredRevision implements RevisionChanges {
             var key = keys.key();
             var version = keys.version().main() == revision
                     ? keys.version()
-                    : view.index().versionAsOf(key, revision);
+                    : pin.view().index().versionAsOf(key, revision);
             while (version != null && version.main() == revision) {
                 firstSub = Math.min(firstSub, version.sub());
                 lastSub = Math.max(lastSub, version.sub());
-                version = view.index().versionBefore(key, revision, version.sub());
+                version = pin.view().index().versionBefore(key, revision, version.sub());
             }
         }
     }
@@ -159,11 +155,7 @@ final class StoredRevision implements RevisionChanges {
     @Override
     public @Nullable KeyValue previous(byte[] key) throws IOException {
         var version = previousVersion(key);
-        try {
-            return version == null || previousRecords == null ? null : previousRecords.read(version);
-        } catch (StaleViewException _) {
-            throw store.verifier().missing(revision, 0); // the snapshot was complete when it was opened
-        }
+        return version == null ? null : pin.read(() -> pin.readRecord(version));
     }
 
     @Override
@@ -173,15 +165,11 @@ final class StoredRevision implements RevisionChanges {
     }
 
     private @Nullable KeyVersion previousVersion(byte[] key) throws IOException {
-        return previousRecords == null ? null : view.liveAt(key, revision - 1);
+        return hasPrevious ? pin.<@Nullable KeyVersion>read(() -> pin.view().liveAt(key, revision - 1)) : null;
     }
 
     @Override
     public void close() {
-        if (previousRecords != null) {
-            previousRecords.close();
-        }
-        snapshot.close();
-        view.index().release();
+        pin.close();
     }
 }

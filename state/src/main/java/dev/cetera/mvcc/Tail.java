@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 final class Tail {
     private static final int MIN_CAPACITY = 64;
 
+    /// The heap that a change takes besides its encoded key-value.
+    private static final long CHANGE_OVERHEAD_BYTES = 64;
+
     private long[] mainRevisions = new long[MIN_CAPACITY];
     /// The sub revisions, shifted left past the tombstone flag.
     private int[] subRevisions = new int[MIN_CAPACITY];
@@ -82,6 +85,8 @@ final class Tail {
 
     /// A point-in-time snapshot of the tail. Immutable.
     static final class Slice {
+        static final Slice EMPTY = new Tail().slice();
+
         private final long[] mainRevisions;
         private final int[] subRevisions;
         private final KeyValue[] kvs;
@@ -96,6 +101,20 @@ final class Tail {
 
         int size() {
             return size;
+        }
+
+        /// Returns the estimated heap that this slice retains and a newer one does not. That includes the changes
+        /// that were appended to its arrays later.
+        long heapBytesNotIn(Slice newer) {
+            long sum = 0;
+            for (int i = 0; i < kvs.length && mainRevisions[i] < newer.firstMain(); i++) {
+                var kv = kvs[i];
+                if (kv == null) {
+                    break;
+                }
+                sum += CHANGE_OVERHEAD_BYTES + kv.encoded().length;
+            }
+            return sum;
         }
 
         /// Returns the first main revision in the tail. All earlier ones are in the backend.

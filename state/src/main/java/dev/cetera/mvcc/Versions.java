@@ -10,4 +10,9 @@ interface Versions {
     /// Returns the next version, or null at the end.
     @Nullable
     KeyVersion next() throws IOException;
+
+    /// Returns the index key of the last version, or null if only its record has the key.
+    default byte @Nullable [] indexKey() throws IOException {
+        return null;
+    }
 }

@@ -4,12 +4,13 @@ import dev.cetera.api.Refusal;
 import dev.cetera.index.IndexSnapshot;
 import dev.cetera.index.KeyCursor;
 import dev.cetera.index.KeyVersion;
+import dev.cetera.scan.ScanMeter;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.Snapshot;
-import dev.cetera.schema.WriteThrough;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A point-in-time view of the store. Immutable, and free to take or drop. It does not block compaction: reads of data
@@ -35,11 +36,11 @@ public final class View {
     private final long compactRevision;
     private final long generation;
 
-    /// Has the records that this view lacks in its tail, if it is the view of a transaction that has spilled.
-    private final @Nullable WriteThrough uncommitted;
+    /// Opens a snapshot with the records that the tail lacks; null if the backend's last commit has them.
+    private final @Nullable Supplier<Snapshot> records;
 
     View(Store store, IndexSnapshot index, Tail.Slice tail, long revision, long compactRevision) {
-        this(store, index, tail, revision, compactRevision, null);
+        this(store, index, tail, revision, compactRevision, store.generation(), null);
     }
 
     View(
@@ -48,14 +49,32 @@ public final class View {
             Tail.Slice tail,
             long revision,
             long compactRevision,
-            @Nullable WriteThrough uncommitted) {
-        this.uncommitted = uncommitted;
+            long generation,
+            @Nullable Supplier<Snapshot> records) {
+        this.records = records;
         this.store = store;
         this.index = index;
         this.tail = tail;
         this.revision = revision;
         this.compactRevision = compactRevision;
-        this.generation = store.generation();
+        this.generation = generation;
+    }
+
+    /// Returns this view with all its reads on one snapshot, which must have been opened after it and stay open.
+    View on(Snapshot snapshot) {
+        return new View(
+                store,
+                index,
+                tail.size() == 0 ? Tail.Slice.EMPTY : tail,
+                revision,
+                compactRevision,
+                generation,
+                snapshot::duplicate);
+    }
+
+    /// Returns this view for reads of the index alone, or of a snapshot that has all changes of the tail.
+    View withoutTail() {
+        return new View(store, index, Tail.Slice.EMPTY, revision, compactRevision, generation, null);
     }
 
     /// Returns false if the store's contents were replaced after this view was taken. The view then serves only
@@ -72,7 +91,7 @@ public final class View {
 
     /// Opens the backend snapshot from which this view reads records. The caller must close it.
     Snapshot openBackend() {
-        return uncommitted == null ? store.snapshot() : uncommitted.snapshot();
+        return records == null ? store.snapshot() : records.get();
     }
 
     boolean isOf(Snapshot snapshot) {
@@ -223,6 +242,7 @@ public final class View {
     /// Returns the version that a key has at a revision, or null if it does not exist then.
     @Nullable
     KeyVersion liveAt(byte[] key, long readRevision) throws IOException {
+        ScanMeter.charge(ScanMeter.LOOKUP);
         return IndexKeys.liveOrNull(index.versionAsOf(IndexKeys.of(key), readRevision));
     }
 

@@ -1,5 +1,7 @@
 package dev.cetera.mvcc;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.cetera.index.KeyIndex;
 import dev.cetera.index.KeyVersion;
 import dev.cetera.schema.KeyValue;
@@ -84,6 +86,10 @@ public final class WriteTxn implements AutoCloseable {
     ///
     /// @param lease 0 for none
     public void put(byte[] key, byte[] value, long lease) throws IOException {
+        put(key, UnsafeByteOperations.unsafeWrap(value), lease);
+    }
+
+    public void put(byte[] key, ByteString value, long lease) throws IOException {
         var main = startRevision + 1;
         var indexKey = IndexKeys.of(key);
         var liveVersion = IndexKeys.liveOrNull(store.index().peek().versionAsOf(indexKey, main));
@@ -179,6 +185,7 @@ public final class WriteTxn implements AutoCloseable {
             throw new IllegalStateException("the transaction has not spilled");
         }
         spill.commit(entryIndex, revision(), () -> store.publish(revision()));
+        store.writtenRecords.addAndGet(changeCount());
     }
 
     /// Discards all changes, after a write or [#commit] has found the disk full.
@@ -201,6 +208,7 @@ public final class WriteTxn implements AutoCloseable {
         if (spill != null) {
             throw new IllegalStateException("the transaction has spilled");
         }
+        store.writtenRecords.addAndGet(changeCount());
         store.endTxn(revision());
         return new Changes(revision(), List.copyOf(events));
     }

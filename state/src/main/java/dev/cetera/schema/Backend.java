@@ -74,6 +74,15 @@ public final class Backend implements Closeable {
     private volatile boolean defragmentationStopped;
     private volatile Consumer<CommitPhases> commitObserver = _ -> {};
 
+    private volatile CommitBarrier commitBarrier = _ -> {};
+
+    /// Keeps the file from getting ahead of the WAL.
+    @FunctionalInterface
+    public interface CommitBarrier {
+        /// Blocks until the effects of the entries up to `index` may become durable.
+        void await(long index) throws IOException;
+    }
+
     private Backend(Disk disk, Path path, BoltOptions options, Bolt bolt) throws IOException {
         this.disk = disk;
         this.path = path;
@@ -187,6 +196,7 @@ public final class Backend implements Closeable {
 
     /// Commits the transaction of a [WriteThrough], which ends the open entry.
     void commitWriteThrough(WriteTx tx, Annotation result, long index, long revision) throws IOException {
+        commitBarrier.await(index);
         commit(tx, result);
         committedRevision = revision;
         committedIndex = index;
@@ -258,12 +268,14 @@ public final class Backend implements Closeable {
         commitLock.lock();
         try {
             var batch = pending.take();
-            if (batch.changes().isEmpty() && batch.index() == committedIndex && !annotationDirty) {
-                return;
-            }
             var written = false;
-            try (var tx = write()) {
-                commit(tx, write(tx, batch.changes(), batch.index(), annotation));
+            try {
+                commitBarrier.await(batch.index());
+                if (!batch.changes().isEmpty() || batch.index() != committedIndex || annotationDirty) {
+                    try (var tx = write()) {
+                        commit(tx, write(tx, batch.changes(), batch.index(), annotation));
+                    }
+                }
                 written = true;
             } finally {
                 if (!written) {
@@ -663,6 +675,10 @@ public final class Backend implements Closeable {
         } finally {
             defragmentLock.unlock();
         }
+    }
+
+    public void setCommitBarrier(CommitBarrier barrier) {
+        commitBarrier = barrier;
     }
 
     /// Sets the observer of each commit and purge, for metrics. It runs on the committing thread. Thread-safe.

@@ -1,5 +1,7 @@
 package dev.cetera.schema;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import java.util.Arrays;
 
 /// One version of one key, held only as an encoded mvccpb.KeyValue. It is encoded once, when the change is applied; the
@@ -35,20 +37,35 @@ public final class KeyValue {
 
     public static KeyValue put(
             byte[] key, long createRevision, long modRevision, long version, byte[] value, long lease) {
-        var size = bytesSize(key)
-                + varintFieldSize(createRevision)
-                + varintFieldSize(modRevision)
-                + varintFieldSize(version)
-                + bytesSize(value)
-                + varintFieldSize(lease);
-        var out = new byte[size];
+        return put(key, createRevision, modRevision, version, UnsafeByteOperations.unsafeWrap(value), lease);
+    }
+
+    public static KeyValue put(
+            byte[] key, long createRevision, long modRevision, long version, ByteString value, long lease) {
+        var out = new byte
+                [encodedBytes(key.length, createRevision, modRevision, version, lease)
+                        + repeatedFieldBytes(value.size())];
         var offset = writeBytes(out, 0, KEY_FIELD, key);
         offset = writeVarint(out, offset, CREATE_REVISION_FIELD, createRevision);
         offset = writeVarint(out, offset, MOD_REVISION_FIELD, modRevision);
         offset = writeVarint(out, offset, VERSION_FIELD, version);
-        offset = writeBytes(out, offset, VALUE_FIELD, value);
+        if (!value.isEmpty()) {
+            out[offset] = VALUE_FIELD << 3 | WIRE_BYTES;
+            offset = writeRaw(out, offset + 1, value.size());
+            value.copyTo(out, offset);
+            offset += value.size();
+        }
         writeVarint(out, offset, LEASE_FIELD, lease);
         return new KeyValue(out);
+    }
+
+    /// Returns the encoded size of a key-value without its value.
+    public static int encodedBytes(int keyBytes, long createRevision, long modRevision, long version, long lease) {
+        return repeatedFieldBytes(keyBytes)
+                + varintFieldSize(createRevision)
+                + varintFieldSize(modRevision)
+                + varintFieldSize(version)
+                + varintFieldSize(lease);
     }
 
     /// Returns the backend record for a deletion.
@@ -106,12 +123,7 @@ public final class KeyValue {
     /// Returns [#contentBytes] of a record from its encoded size and its other fields, without reading it.
     public static long contentBytes(
             int encodedBytes, int keyBytes, long createRevision, long modRevision, long version, long lease) {
-        int valueField = encodedBytes
-                - repeatedFieldBytes(keyBytes)
-                - varintFieldSize(createRevision)
-                - varintFieldSize(modRevision)
-                - varintFieldSize(version)
-                - varintFieldSize(lease);
+        int valueField = encodedBytes - encodedBytes(keyBytes, createRevision, modRevision, version, lease);
         int valueBytes = Math.max(0, valueField - 2);
         while (valueBytes > 0 && repeatedFieldBytes(valueBytes) > valueField) {
             valueBytes--; // the length takes more than one byte
@@ -246,10 +258,6 @@ public final class KeyValue {
 
     private static IllegalStateException malformed() {
         return new IllegalStateException("malformed key-value record");
-    }
-
-    private static int bytesSize(byte[] bytes) {
-        return repeatedFieldBytes(bytes.length);
     }
 
     private static int varintFieldSize(long value) {

@@ -29,7 +29,7 @@ public record RecordSums(long plainSum, long weightedSum) {
         return new RecordSums(plainSum + term, weightedSum + term * main);
     }
 
-    RecordSums plus(byte[] revisionKey, byte[] record) {
+    public RecordSums plus(byte[] revisionKey, byte[] record) {
         return plus(
                 Revision.mainOf(revisionKey),
                 Revision.subOf(revisionKey),

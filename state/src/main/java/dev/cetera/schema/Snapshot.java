@@ -8,6 +8,7 @@ import dev.cetera.bolt.Cursor;
 import dev.cetera.bolt.ReadTx;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
+import dev.cetera.scan.ScanMeter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,8 +19,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// A read-only view of the bolt file as of one commit. Any thread may read it; the thread that closes it must ensure
-/// that all reads have finished. Its pages are not reused while it is open, so a long-lived snapshot makes the file
-/// grow.
+/// that all reads have finished. The pages that it sees are not reused while it is open.
 public final class Snapshot implements Closeable {
     /// The generation of a file that does not belong to a backend.
     static final long NO_GENERATION = -1;
@@ -38,6 +38,16 @@ public final class Snapshot implements Closeable {
     /// Opens a snapshot of a file, which must not be open for writing.
     public static Snapshot of(Disk disk, Path path) throws IOException {
         return new Snapshot(Bolt.view(disk, path), NO_GENERATION);
+    }
+
+    /// Opens another snapshot of the same commit. The caller must close it.
+    public Snapshot duplicate() {
+        return new Snapshot(tx.duplicate(), generation);
+    }
+
+    /// See [ReadTx#heldBytes].
+    public long heldBytes() {
+        return tx.heldBytes();
     }
 
     /// See [Backend#generation].
@@ -174,6 +184,7 @@ public final class Snapshot implements Closeable {
             boolean isMeta = Arrays.equals(name, Bucket.META.bytes());
             var cursor = cursor(name);
             for (var hasNext = cursor.first(); hasNext; hasNext = cursor.next()) {
+                ScanMeter.charge(1);
                 var key = cursor.key();
                 if (!isMeta || UNHASHED_KEYS.stream().noneMatch(skipped -> Arrays.equals(key, skipped.bytes()))) {
                     crc.update(key);

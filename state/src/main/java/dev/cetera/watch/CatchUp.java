@@ -3,6 +3,7 @@ package dev.cetera.watch;
 import dev.cetera.mvcc.History;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.RevisionChanges;
+import dev.cetera.scan.ScanAbortedException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -150,6 +151,8 @@ final class CatchUp extends StoreRead {
                 group.events = groupEvents;
                 bytes += groupEvents.size();
                 examinedCount += 1 + events.examinedCount();
+            } catch (ScanAbortedException _) {
+                return; // the next page tries again
             }
         }
     }

@@ -23,7 +23,7 @@ final class CatchUpScheduler {
     private final WatcherRegistry registry;
     private final LargeRevisions largeRevisions;
     private final EventRing ring;
-    private final HistorySource historySource;
+    private final DelayedStreams delayedStreams;
     private final WatchLimits limits;
     private final WatchCounters counters;
 
@@ -31,13 +31,13 @@ final class CatchUpScheduler {
             WatcherRegistry registry,
             LargeRevisions largeRevisions,
             EventRing ring,
-            HistorySource historySource,
+            DelayedStreams delayedStreams,
             WatchLimits limits,
             WatchCounters counters) {
         this.registry = registry;
         this.largeRevisions = largeRevisions;
         this.ring = ring;
-        this.historySource = historySource;
+        this.delayedStreams = delayedStreams;
         this.limits = limits;
         this.counters = counters;
     }
@@ -78,7 +78,7 @@ final class CatchUpScheduler {
                 watchers,
                 largeRevisions,
                 ring,
-                historySource,
+                delayedStreams.sourceFor(watchers.getFirst().stream),
                 limits,
                 registry.dispatchedRevision,
                 limits.maxBufferedBytes() / 2);
@@ -107,7 +107,7 @@ final class CatchUpScheduler {
                 nextUnsynced(stream),
                 largeRevisions,
                 ring,
-                historySource,
+                delayedStreams.sourceFor(stream),
                 pageLimits,
                 registry.dispatchedRevision,
                 budget);
@@ -144,10 +144,11 @@ final class CatchUpScheduler {
                 if (!isUnsyncedAt(watcher, group.nextRevision)) {
                     continue;
                 }
-                if (page.compactRevision() > group.nextRevision) {
+                if (page.compactRevision() > group.nextRevision
+                        && !delayedStreams.sourceFor(stream).retains(group.nextRevision)) {
                     registry.cancelWithResponse(watcher, Response.compacted(watcher.id, page.compactRevision()));
                 } else if (group.needsTransfer && stream.canSendEvents()) {
-                    stream.transfer = new Transfer(watcher, historySource, limits);
+                    stream.transfer = new Transfer(watcher, delayedStreams.sourceFor(stream), limits);
                 } else if (events != null && group.nextRevision <= page.endRevision()) {
                     if (events.isEmpty()) {
                         registry.moveTo(watcher, page.endRevision() + 1);
@@ -167,6 +168,10 @@ final class CatchUpScheduler {
         long revision = transfer.revision;
         if (!isUnsyncedAt(watcher, revision) && transfer.sentBytes() == 0) {
             finishTransfer(transfer);
+        } else if (transfer.isEvicted() && transfer.sentBytes() == 0) {
+            finishTransfer(transfer); // the watcher starts again, unless the revision is compacted by now
+        } else if (transfer.isEvicted()) {
+            watcher.stream.sink.abort();
         } else if (transfer.compactRevision() > revision) {
             registry.cancelWithResponse(watcher, Response.compacted(watcher.id, transfer.compactRevision()));
             finishTransfer(transfer);
@@ -193,6 +198,7 @@ final class CatchUpScheduler {
             return;
         }
         watcher.idle = false;
+        watcher.resumeRevision = transfer.revision;
         counters.events.add(part.count());
         var sink = watcher.stream.sink;
         if (!watcher.fragment) {

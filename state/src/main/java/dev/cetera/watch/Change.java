@@ -45,7 +45,10 @@ final class Change {
     /// Returns the encoding of this change for a filter. A compacted previous value is omitted even if it is still
     /// cached; otherwise the result would depend on the garbage collector.
     EncodedEvent encoded(EventFilter eventFilter, HistorySource historySource) throws IOException {
-        return eventFilter.prevKv() && !createsKey(type, kv) && kv.modRevision() > historySource.compactRevision()
+        return eventFilter.prevKv()
+                        && !createsKey(type, kv)
+                        && (kv.modRevision() > historySource.compactRevision()
+                                || historySource.retains(kv.modRevision()))
                 ? withPrevKv(historySource)
                 : withoutPrevKv();
     }

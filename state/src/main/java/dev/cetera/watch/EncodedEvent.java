@@ -19,13 +19,15 @@ final class EncodedEvent {
     private static final byte PREV_KV_TAG = 3 << 3 | 2;
     private static final byte[] EMPTY = {};
 
+    final long revision;
     private final byte[] header;
     private final byte[] kv;
     private final byte[] prevKvHeader;
     private final byte[] previous;
 
-    private EncodedEvent(byte[] header, byte[] kv, byte[] prevKvHeader, byte[] previous) {
+    private EncodedEvent(long revision, byte[] header, byte[] kv, byte[] prevKvHeader, byte[] previous) {
         this.header = header;
+        this.revision = revision;
         this.kv = kv;
         this.prevKvHeader = prevKvHeader;
         this.previous = previous;
@@ -52,7 +54,7 @@ final class EncodedEvent {
         }
         header[offset++] = KV_TAG;
         putVarint(header, offset, kv.length);
-        return new EncodedEvent(header, kv, prevKvHeader, prevKvBytes);
+        return new EncodedEvent(keyValue.modRevision(), header, kv, prevKvHeader, prevKvBytes);
     }
 
     /// Returns the size of an event without encoding it.

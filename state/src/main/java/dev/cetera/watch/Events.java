@@ -50,6 +50,10 @@ public final class Events {
         return events.isEmpty();
     }
 
+    long lastRevision() {
+        return events.getLast().revision;
+    }
+
     /// Returns the key of the first event, which the caller must not modify.
     public byte[] firstKey() {
         var key = firstKey;

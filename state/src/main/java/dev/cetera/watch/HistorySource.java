@@ -26,8 +26,31 @@ public interface HistorySource {
     @Nullable
     KeyValue previousKv(KeyValue kv) throws IOException;
 
+    /// See [dev.cetera.mvcc.RetainedHistory#retainFrom].
+    default void retainFrom(long revision) {}
+
+    /// Returns a source that also reads the retained revisions.
+    default HistorySource withRetained() {
+        return this;
+    }
+
+    /// Returns whether this source can read a revision regardless of [#compactRevision].
+    default boolean retains(long revision) {
+        return false;
+    }
+
     static HistorySource of(Store store) {
         return new HistorySource() {
+            @Override
+            public void retainFrom(long revision) {
+                store.retainedHistory().retainFrom(revision);
+            }
+
+            @Override
+            public HistorySource withRetained() {
+                return new RetainedSource(store);
+            }
+
             @Override
             public long compactRevision() {
                 return store.view().compactRevision();

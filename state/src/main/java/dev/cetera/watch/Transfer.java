@@ -3,6 +3,7 @@ package dev.cetera.watch;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.RevisionChanges;
+import dev.cetera.scan.ScanAbortedException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +28,7 @@ final class Transfer extends StoreRead {
     // Results of read()
     private Events part = Events.NONE;
     private long compactRevision;
+    private boolean evicted;
 
     @GuardedBy("this")
     private boolean reading;
@@ -54,6 +56,8 @@ final class Transfer extends StoreRead {
         }
         try {
             readPart();
+        } catch (ScanAbortedException _) {
+            evicted = true;
         } finally {
             synchronized (this) {
                 reading = false;
@@ -84,6 +88,11 @@ final class Transfer extends StoreRead {
     /// Returns the compact revision if a compaction prevented the first read, otherwise 0.
     long compactRevision() {
         return compactRevision;
+    }
+
+    /// Returns whether the store has evicted this reader, so that no further part can be read.
+    boolean isEvicted() {
+        return evicted;
     }
 
     /// Returns whether the events exceed what the stream can send as one message.

@@ -22,6 +22,7 @@ public final class WatchHub {
     private final WatchCounters counters;
     private final WatcherRegistry registry;
     private final CatchUpScheduler catchUpScheduler;
+    private final DelayedStreams delayedStreams;
 
     /// All open streams, ordered by when their next progress notification is due.
     private final LinkedHashSet<WatchStream> streams = new LinkedHashSet<>();
@@ -40,7 +41,8 @@ public final class WatchHub {
         this.limits = limits;
         this.counters = counters;
         this.registry = new WatcherRegistry(ring.newestRevision(), counters);
-        this.catchUpScheduler = new CatchUpScheduler(registry, largeRevisions, ring, historySource, limits, counters);
+        this.delayedStreams = new DelayedStreams(historySource);
+        this.catchUpScheduler = new CatchUpScheduler(registry, largeRevisions, ring, delayedStreams, limits, counters);
     }
 
     // Stream requests
@@ -61,6 +63,7 @@ public final class WatchHub {
             return;
         }
         stream.requestInProgress = true;
+        delayedStreams.retainFrom(registry.dispatchedRevision + 1);
         long revision = ring.newestRevision();
         if (spec.range().isEmpty()) {
             stream.pendingResponses.add(Response.createRejected(revision, ""));
@@ -141,6 +144,7 @@ public final class WatchHub {
     /// Called when the transport is writable again.
     public void onWritable(WatchStream stream) throws IOException {
         if (!stream.closed) {
+            delayedStreams.onWritable(stream);
             stream.flush();
             catchUp(stream);
         }
@@ -166,6 +170,14 @@ public final class WatchHub {
     /// Returns the currently open streams.
     public List<WatchStream> streams() {
         return List.copyOf(streams);
+    }
+
+    /// Returns whether a stream has been sent all events, and its client could resume every watch despite compactions.
+    public boolean isResumable(WatchStream stream) {
+        long compactRevision = historySource.compactRevision();
+        return stream.unsynced.isEmpty()
+                && stream.canSendEvents()
+                && stream.watchers.values().stream().allMatch(watcher -> watcher.resumeRevision >= compactRevision);
     }
 
     private static boolean isIdInUse(WatchStream stream, long watchId) {
@@ -265,6 +277,9 @@ public final class WatchHub {
             for (var next = watcherGroup.first(); next != null; ) {
                 var watcher = next;
                 next = watcher.nextInList;
+                if (collector.overflowRevision() != WatchStream.NO_REVISION || events.size() >= limits.pageBytes()) {
+                    delayedStreams.add(watcher.stream);
+                }
                 if (collector.overflowRevision() != WatchStream.NO_REVISION) {
                     registry.moveTo(watcher, fromRevision);
                     postponedStreams.add(watcher.stream);
@@ -284,6 +299,10 @@ public final class WatchHub {
         registry.dispatchedRevision = newestRevision;
         for (var openStream : streams) {
             for (var watcher : openStream.watchers.values()) {
+                if (watcher.state != Watcher.State.UNSYNCED
+                        || watcher.nextRevision >= nextRevision - limits.inlineRevisions()) {
+                    delayedStreams.add(openStream);
+                }
                 if (watcher.state == Watcher.State.SYNCED) {
                     registry.moveTo(watcher, nextRevision);
                 }
@@ -337,6 +356,7 @@ public final class WatchHub {
         stream.progressRevision = WatchStream.NO_PROGRESS;
         awaitingProgress.remove(stream);
         if (stream.futureWatcherCount == 0) {
+            stream.watchers.values().forEach(watcher -> watcher.resumeRevision = registry.dispatchedRevision);
             stream.sink.send(Response.progress(Response.NO_WATCH, registry.dispatchedRevision));
             return;
         }
@@ -350,7 +370,9 @@ public final class WatchHub {
 
     /// Sends progress notifications to the watchers that requested them and have been idle for a whole interval.
     /// Skips watchers of a future revision, whose clients would resume too early.
+    /// Also releases the retained history that no watcher needs any more.
     public void tick(long nowNanos) {
+        delayedStreams.tick(nowNanos, isWatched() ? registry.dispatchedRevision + 1 : WatchStream.NO_REVISION);
         while (!streams.isEmpty() && nowNanos - streams.getFirst().progressDueNanos >= 0) {
             var stream = streams.removeFirst();
             stream.progressDueNanos = nowNanos + limits.progressIntervalNanos();
@@ -361,6 +383,7 @@ public final class WatchHub {
                         && watcher.state == Watcher.State.SYNCED
                         && stream.canSendEvents()) {
                     stream.sink.send(Response.progress(watcher.id, registry.dispatchedRevision));
+                    watcher.resumeRevision = registry.dispatchedRevision;
                 }
                 watcher.idle = true;
             }

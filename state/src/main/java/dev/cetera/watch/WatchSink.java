@@ -25,4 +25,7 @@ public interface WatchSink {
 
     /// Called when the last request has been handled, so the stream may submit its next one.
     void requestNext();
+
+    /// Ends the stream within a response that cannot be completed, and calls [WatchHub#close] before it returns.
+    void abort();
 }

@@ -25,6 +25,9 @@ final class Watcher {
     State state = State.CANCELED;
     /// The next revision not yet sent to the stream. Valid while WAITING or BEHIND.
     long nextRevision;
+
+    /// A lower bound on the revision from which the client would resume this watch on another stream.
+    long resumeRevision;
     // Its neighbors in a WatcherList
     @Nullable
     Watcher prevInList;
@@ -45,6 +48,7 @@ final class Watcher {
     /// Sends events, in fragments if they are large and the client asked for that.
     void send(Events events, long revision, WatchLimits limits, WatchCounters counters) {
         idle = false;
+        resumeRevision = events.lastRevision() + 1;
         counters.events.add(events.count());
         var watchSink = stream.sink;
         if (!fragment || events.size() < limits.eventBytes()) {

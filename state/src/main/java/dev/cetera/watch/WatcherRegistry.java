@@ -24,6 +24,7 @@ final class WatcherRegistry {
         var watcherGroup = groupOf(spec);
         watcherGroup.watcherCount++;
         var watcher = new Watcher(stream, id, watcherGroup, spec);
+        watcher.resumeRevision = spec.startRevision() == 0 ? fromRevision - 1 : fromRevision;
         stream.watchers.put(id, watcher);
         counters.watchers.increment();
         addWatcherBytes(stream, spec.heapBytes());

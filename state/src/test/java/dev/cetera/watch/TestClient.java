@@ -10,6 +10,10 @@ import org.jspecify.annotations.Nullable;
 
 /// The client side of a watch stream, with flow control that the test sets.
 final class TestClient implements WatchSink {
+    Runnable onAbort = () -> {
+        throw new AssertionError("the stream was aborted");
+    };
+
     final List<Response> received = new ArrayList<>();
     Consumer<Response> onResponse = _ -> {};
     /// The number of responses that it accepts before it becomes unwritable.
@@ -92,5 +96,10 @@ final class TestClient implements WatchSink {
 
     Response lastResponse() {
         return received.getLast();
+    }
+
+    @Override
+    public void abort() {
+        onAbort.run();
     }
 }

@@ -81,4 +81,16 @@ final class WatchHubProgressTest {
         hub.onWritable(stream);
         assertThat(client.received).containsExactlyInAnyOrder(Response.progress(1, 10), Response.progress(2, 10));
     }
+
+    @Test
+    void anIdleWatchIsNotResumableAfterACompactionUntilItGetsProgress() throws IOException {
+        client.consumeRequestPermit();
+        hub.create(stream, WatchSpec.of(KeyRange.of(new byte[] {'x'}, new byte[0])));
+        writeUpTo(20);
+        assertThat(hub.isResumable(stream)).isTrue();
+        store.compact(15);
+        assertThat(hub.isResumable(stream)).isFalse();
+        requestProgress();
+        assertThat(hub.isResumable(stream)).isTrue();
+    }
 }
