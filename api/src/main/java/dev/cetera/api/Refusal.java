@@ -138,6 +138,10 @@ public enum Refusal {
     /// The code is `RESOURCE_EXHAUSTED`, the rest of the message names the limit, and the request was not proposed.
     public static final String LIMIT_EXCEEDED = "etcdserver: limit exceeded: ";
 
+    /// The message with which a Cetera member that cannot serve redirects a client to another member. The code is
+    /// `UNAVAILABLE`, and the request was not proposed. etcd's Go client repeats even a write after this text.
+    public static final String REDIRECTED = "there is no connection available";
+
     private final Code code;
     private final String text;
 

@@ -89,6 +89,9 @@ public record EndpointAddress(String text, boolean secure, String host, int port
         }
         if (bracketed && host.endsWith("]")) {
             host = host.substring(1, host.length() - 1);
+            if (text.contains("://")) {
+                host = Ipv6Zones.decode(host);
+            }
         }
         if (host.isEmpty() || port < 1 || port > 65535) {
             throw new IllegalArgumentException("endpoint \"" + text + "\" is not host:port");
@@ -111,6 +114,15 @@ public record EndpointAddress(String text, boolean secure, String host, int port
         if (isSocketFile()) {
             return "localhost";
         }
-        return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+        return withPort(Ipv6Zones.withoutZone(host));
+    }
+
+    /// Returns the host and port of a TCP endpoint as a URL has them.
+    public String urlAuthority() {
+        return withPort(Ipv6Zones.hasZone(host) ? host.replace("%", "%25") : host);
+    }
+
+    private String withPort(String name) {
+        return (name.indexOf(':') >= 0 ? "[" + name + "]" : name) + ":" + port;
     }
 }

@@ -72,6 +72,36 @@ public final class TlsContexts {
         }
     }
 
+    /// The trusted CAs, and a client certificate with its key.
+    public record Credentials(List<X509Certificate> cas, List<X509Certificate> chain, PrivateKey key) {}
+
+    /// Returns a context whose credentials are derived from one file, and again whenever it changes.
+    ///
+    /// @throws IllegalArgumentException if the file cannot be loaded
+    public static SSLContext derivedFrom(
+            Path file, ReloadingFiles.Loader<Credentials, Exception> loader, Checks checks) {
+        var files = List.of(file);
+
+        var keys = new ClientKeyManager(reloading(files, () -> {
+            var current = loader.read();
+            return new Identity(current.chain().toArray(new X509Certificate[0]), current.key());
+        }));
+        var trust = new ServerTrustManager(
+                checks == Checks.NONE
+                        ? null
+                        : reloading(
+                                files,
+                                () -> new CertificateVerifier(loader.read().cas())),
+                "");
+        try {
+            var context = SSLContext.getInstance("TLS");
+            context.init(new KeyManager[] {keys}, new TrustManager[] {trust}, null);
+            return context;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalArgumentException("cannot initialize TLS: " + e.getMessage(), e);
+        }
+    }
+
     /// Whether members' certificates are verified.
     public enum Checks {
         ALL,

@@ -90,6 +90,9 @@ public final class CertificateVerifier {
             throw new VerificationException("x509: cannot verify a server without its host name");
         }
         var host = peer.replaceFirst("^([^:]*|\\[.*]):\\d+$", "$1");
+        if (host.contains(":")) {
+            host = host.replaceFirst("%[^]]*", ""); // a certificate names an IPv6 address without its zone
+        }
         var leaf = peerCertificates.get(0);
         checkCertificate(leaf);
         boolean byCommonName = SubjectNames.onlyCommonNameCovers(leaf, host);

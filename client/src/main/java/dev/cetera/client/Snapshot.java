@@ -8,9 +8,13 @@ import dev.cetera.client.call.CallFailure;
 import dev.cetera.client.call.StreamCall;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.WritableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.jspecify.annotations.Nullable;
@@ -72,11 +76,11 @@ public final class Snapshot extends InputStream {
     }
 
     /// Writes the whole snapshot to `file`, which must not exist, and closes this stream. On failure, the partial file
-    /// is deleted.
+    /// is deleted. On a POSIX file system, only the owner can read the file.
     public void saveTo(Path file) throws IOException {
         try (this) {
             // Opened outside the block that deletes the file, so that an existing file is never deleted.
-            var out = Files.newOutputStream(file, StandardOpenOption.CREATE_NEW);
+            var out = Channels.newOutputStream(createPrivate(file));
             try (out) {
                 transferTo(out);
             } catch (IOException | RuntimeException e) {
@@ -84,6 +88,14 @@ public final class Snapshot extends InputStream {
                 throw e;
             }
         }
+    }
+
+    private static WritableByteChannel createPrivate(Path file) throws IOException {
+        var options = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+        var ownerOnly = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+        return file.getFileSystem().supportedFileAttributeViews().contains("posix")
+                ? Files.newByteChannel(file, options, ownerOnly)
+                : Files.newByteChannel(file, options);
     }
 
     @Override

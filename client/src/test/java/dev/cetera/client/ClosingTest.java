@@ -16,6 +16,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -39,8 +40,9 @@ class ClosingTest {
         calls.forEach(ClosingTest::assertClosed);
     }
 
-    @RepeatedTest(10)
-    void callsStartedDuringCloseFailWithClosedException() throws IOException {
+    /// The leak check after the class notices a request that was sent to a stopped event loop.
+    @RepeatedTest(40)
+    void callsStartedDuringCloseFailWithClosedException(RepetitionInfo repetition) throws IOException {
         var member = scope.closing(new FakeMember(1));
         var client = scope.closing(Client.connect(member.endpoint()));
         var writers = IntStream.range(0, 3)
@@ -53,7 +55,12 @@ class ClosingTest {
                         task -> new Thread(task).start()))
                 .toList();
         Await.await("writes are in flight", TIMEOUT, () -> member.callCount("Put") >= 10);
+        boolean interrupted = repetition.getCurrentRepetition() % 4 != 0;
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
         client.close();
+        assertThat(Thread.interrupted()).isEqualTo(interrupted);
         writers.forEach(ClosingTest::assertClosed);
     }
 

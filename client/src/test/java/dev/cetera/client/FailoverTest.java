@@ -187,4 +187,15 @@ class FailoverTest {
             }
         }
     }
+
+    @Test
+    void aRedirectedWriteIsExecutedElsewhereAndTheMemberIsAvoided() throws Exception {
+        var redirecting = member(1);
+        var client = connect(redirecting, member(2));
+        redirecting.errorForAllCalls = Status.UNAVAILABLE.withDescription(Refusal.REDIRECTED);
+        for (int i = 0; i < 6; i++) {
+            assertThat(client.kv().put("k", "v").header().memberId()).isEqualTo(2);
+        }
+        assertThat(redirecting.callCount("Put")).isEqualTo(1);
+    }
 }

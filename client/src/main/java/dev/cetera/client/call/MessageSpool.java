@@ -6,6 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Receives large responses as they arrive, instead of gRPC, which would hold each in memory until it is complete. The
 /// call's marshaller then gets a placeholder. Thread-safe; the methods run on the connections' event loops.
+///
+/// An [IOException] ends the call with `RESOURCE_EXHAUSTED`.
 public interface MessageSpool {
     int PLACEHOLDER_BYTES = 8;
 
@@ -13,11 +15,11 @@ public interface MessageSpool {
     ///
     /// @param length more than [#PLACEHOLDER_BYTES]
     @Nullable
-    Message open(int length);
+    Message open(int length) throws IOException;
 
     /// One response. Confined to its connection's event loop.
     interface Message {
-        /// Appends bytes. A failure ends the call.
+        /// Appends bytes.
         void write(ByteBuffer bytes) throws IOException;
 
         /// Completes the message, and returns the [#PLACEHOLDER_BYTES] that replace it.

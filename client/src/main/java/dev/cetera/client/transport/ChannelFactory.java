@@ -3,6 +3,7 @@ package dev.cetera.client.transport;
 import dev.cetera.client.call.MessageSpool;
 import dev.cetera.client.call.TransportConfig;
 import dev.cetera.endpoint.EndpointAddress;
+import dev.cetera.endpoint.Ipv6Zones;
 import dev.cetera.endpoint.TlsContexts;
 import io.grpc.ManagedChannel;
 import io.grpc.NameResolver;
@@ -27,10 +28,13 @@ import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +48,10 @@ final class ChannelFactory {
     private static final int MAX_EVENT_LOOPS = 4;
 
     private static final long SHUTDOWN_TIMEOUT_SECONDS = 1;
+
+    /// How long the event loops outlive a closed client whose calls do not end.
+    private static final long DRAIN_TIMEOUT_SECONDS = 10;
+
     private static final int MAX_HEADER_BYTES = 64 << 10;
 
     /// The idle time before TCP keepalive probes start; the system default is two hours. gRPC waits indefinitely
@@ -57,6 +65,7 @@ final class ChannelFactory {
     private final @Nullable SslContext ssl;
     private final @Nullable MessageSpool spool;
     private final EventLoopGroup eventLoopGroup;
+    private final AtomicBoolean closing = new AtomicBoolean();
     /// The channels that may still use the event loops.
     private final Set<ManagedChannel> channels = ConcurrentHashMap.newKeySet();
 
@@ -129,13 +138,15 @@ final class ChannelFactory {
     }
 
     /// Returns a builder for a TCP endpoint. gRPC cannot resolve host names that are invalid in a URI, such as
-    /// Docker Compose's names with an underscore, so those get a custom resolver.
+    /// Docker Compose's names with an underscore and many IPv6 zones, so those get a custom resolver.
     @SuppressWarnings("deprecation") // no other API sets a resolver for a single channel
     private NettyChannelBuilder tcpChannelBuilder(EndpointAddress endpointAddress) {
-        if (URI.create("//" + endpointAddress.authority()).getHost() != null) {
+        if (!Ipv6Zones.hasZone(endpointAddress.host())
+                && URI.create("//" + endpointAddress.authority()).getHost() != null) {
             return NettyChannelBuilder.forAddress(endpointAddress.host(), endpointAddress.port());
         }
-        return NettyChannelBuilder.forTarget("host:///" + endpointAddress.authority())
+        return NettyChannelBuilder.forTarget(
+                        "host:///" + URLEncoder.encode(endpointAddress.authority(), StandardCharsets.UTF_8))
                 .nameResolverFactory(new NameResolver.Factory() {
                     @Override
                     public NameResolver newNameResolver(URI target, NameResolver.Args args) {
@@ -149,35 +160,27 @@ final class ChannelFactory {
                 });
     }
 
-    /// Stops the event loops, which closes the connections. Waits for that unless it is called on an event loop.
+    /// Stops the event loops once the channels and calls have ended. Waits briefly for that, unless it is called on an
+    /// event loop.
     void close(BooleanSupplier hasOpenCalls) {
-        boolean inEventLoop = false;
+        if (!closing.getAndSet(true)) {
+            stopWhenIdle(hasOpenCalls, System.nanoTime() + TimeUnit.SECONDS.toNanos(DRAIN_TIMEOUT_SECONDS));
+        }
         for (EventExecutor loop : eventLoopGroup) {
-            inEventLoop |= loop.inEventLoop();
+            if (loop.inEventLoop()) {
+                return;
+            }
         }
-        if (!inEventLoop) {
-            awaitChannels(hasOpenCalls);
-        }
-        var shutdownFuture = eventLoopGroup.shutdownGracefully(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        if (!inEventLoop) {
-            shutdownFuture.awaitUninterruptibly(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        }
+        eventLoopGroup.terminationFuture().awaitUninterruptibly(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     /// A channel shuts down asynchronously. If it is reconnecting when its event loop stops, gRPC logs a panic. A call
     /// can outlive its channel, and a message that it sends to a stopped event loop is never released.
-    private void awaitChannels(BooleanSupplier hasOpenCalls) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SHUTDOWN_TIMEOUT_SECONDS);
-        try {
-            for (var channel : channels) {
-                var unused = channel.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
-            }
-            while (hasOpenCalls.getAsBoolean() && deadline - System.nanoTime() > 0) {
-                Thread.sleep(1);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+    private void stopWhenIdle(BooleanSupplier hasOpenCalls, long deadline) {
+        boolean idle = channels.stream().allMatch(ManagedChannel::isTerminated) && !hasOpenCalls.getAsBoolean();
+        var unused = idle || deadline - System.nanoTime() <= 0
+                ? eventLoopGroup.shutdownGracefully(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                : eventLoopGroup.schedule(() -> stopWhenIdle(hasOpenCalls, deadline), 1, TimeUnit.MILLISECONDS);
     }
 
     /// Whether connections to the endpoint use TLS.

@@ -29,6 +29,9 @@ import java.util.function.Consumer;
 final class LeaderMonitor {
     static final Metadata.Key<String> HAS_LEADER = Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
+    /// Asks a Cetera member that cannot serve to reject the call at admission, even if it knows a leader.
+    static final Metadata.Key<String> FAILOVER = Metadata.Key.of("cetera-failover", Metadata.ASCII_STRING_MARSHALLER);
+
     /// How long after a member has lost its leader a write waits in the client for a member with a quorum.
     static final long ELECTION_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -204,6 +207,7 @@ final class LeaderMonitor {
             Endpoint endpoint, MethodDescriptor<Q, A> method, Q request, Consumer<Status> onClose) {
         var headers = new Metadata();
         headers.put(HAS_LEADER, "true");
+        headers.put(FAILOVER, "true");
         Context.ROOT.run(() -> {
             var call = endpoint.newCall(
                     method, CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT_NANOS, TimeUnit.NANOSECONDS));

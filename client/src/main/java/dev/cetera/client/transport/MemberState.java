@@ -13,6 +13,7 @@ final class MemberState {
     enum Availability {
         /// Nothing speaks against the member. This is the initial state.
         SERVING,
+        /// The member has no leader, or redirects its clients.
         LEADERLESS,
         /// The member is a learner or has diverged, and rejects most calls.
         REJECTING;
@@ -21,7 +22,7 @@ final class MemberState {
         static @Nullable Availability of(Status status) {
             // By text, because the code of the learner's error differs between releases.
             var text = status.getDescription();
-            if (Refusal.NO_LEADER.text().equals(text)) {
+            if (Refusal.NO_LEADER.text().equals(text) || Refusal.REDIRECTED.equals(text)) {
                 return LEADERLESS;
             }
             return Refusal.NOT_SUPPORTED_FOR_LEARNER.text().equals(text)

@@ -1,6 +1,7 @@
 package dev.cetera.client.transport;
 
 import dev.cetera.client.call.MessageSpool;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -102,8 +103,11 @@ final class SpoolingFrameListener extends Http2FrameListenerDecorator {
             return consumedBytes
                     + (shouldForward ? super.onDataRead(ctx, streamId, forwarded, padding, endOfStream) : padding);
         } catch (IOException e) {
-            throw Http2Exception.streamError(
-                    streamId, Http2Error.INTERNAL_ERROR, e, "cannot spool a response: %s", e.getMessage());
+            // gRPC ends the call with the status that it finds among the causes.
+            var status = Status.RESOURCE_EXHAUSTED
+                    .withDescription("cannot spool a response: " + e.getMessage())
+                    .withCause(e);
+            throw Http2Exception.streamError(streamId, Http2Error.CANCEL, status.asException(), "cannot spool");
         } finally {
             forwarded.release();
         }
@@ -145,7 +149,7 @@ final class SpoolingFrameListener extends Http2FrameListenerDecorator {
         return consumedBytes;
     }
 
-    private void beginMessage(Position position, ByteBuf forwarded) {
+    private void beginMessage(Position position, ByteBuf forwarded) throws IOException {
         int flags = (int) (position.prefix >>> Integer.SIZE);
         int length = (int) position.prefix;
         position.prefix = 0;

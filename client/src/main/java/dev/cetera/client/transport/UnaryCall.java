@@ -180,6 +180,7 @@ final class UnaryCall<Q, A> {
                 && !headers.containsKey(LeaderMonitor.HAS_LEADER);
         if (addedLeaderRequirement) {
             headers.put(LeaderMonitor.HAS_LEADER, "true");
+            headers.put(LeaderMonitor.FAILOVER, "true");
         }
         isPassedToGrpc = false;
         mayHaveArrived = true;

@@ -52,4 +52,13 @@ class EndpointAddressTest {
             assertThatThrownBy(() -> EndpointAddress.parse(list)).hasMessageContaining("do not belong in one endpoint");
         }
     }
+
+    @Test
+    void theZoneIsEscapedOnlyInUrlsAndIsNoPartOfTheAuthority() {
+        var address = EndpointAddress.parse("http://[fe80::1%25br-lan]:1");
+        assertThat(address.host()).isEqualTo("fe80::1%br-lan");
+        assertThat(address.authority()).isEqualTo("[fe80::1]:1");
+        assertThat(address.urlAuthority()).isEqualTo("[fe80::1%25br-lan]:1");
+        assertThat(EndpointAddress.parse("[fe80::1%251]:1").host()).isEqualTo("fe80::1%251");
+    }
 }
