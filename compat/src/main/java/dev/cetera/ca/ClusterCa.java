@@ -10,7 +10,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// The CAs of a cluster: an active one for each [Port] and, during a rotation, its retiring predecessor. Immutable.
@@ -25,7 +24,6 @@ public final class ClusterCa {
     private static final int MAX_NAME_LENGTH = 64;
 
     private static final List<String> LOOPBACK = List.of("localhost", "127.0.0.1", "::1");
-    private static final Pattern SUBJECT = Pattern.compile("CN=Cetera (peer|client) CA ([0-9a-f]{8}),O=Cetera");
 
     /// During a rotation, each chain ends with the cross-certificate.
     final Map<Port, Identity> active;
@@ -87,7 +85,7 @@ public final class ClusterCa {
 
     /// Returns the ID in the subject of a CA, or an empty string if it is not a CA for that port.
     static String id(Port port, X509Certificate ca) {
-        var subject = SUBJECT.matcher(ca.getSubjectX500Principal().getName());
+        var subject = Subjects.CA.matcher(ca.getSubjectX500Principal().getName());
         return subject.matches() && subject.group(1).equals(port.label()) ? subject.group(2) : "";
     }
 
@@ -119,7 +117,7 @@ public final class ClusterCa {
     public Identity issueMember(Port port, String name, List<String> hosts, Instant now, Instant notAfter) {
         var allHosts = Stream.concat(hosts.stream(), LOOPBACK.stream()).toList();
         return Certificates.issueLeaf(
-                active(port), Certificates.subject("member " + name, null), allHosts, now, notAfter);
+                active(port), Certificates.subject(Subjects.MEMBER_UNIT + name, null), allHosts, now, notAfter);
     }
 
     /// Issues a client's certificate. It is not valid for a server.
@@ -130,6 +128,21 @@ public final class ClusterCa {
             throw new IllegalArgumentException("the name must have 1 to " + MAX_NAME_LENGTH + " characters");
         }
         return Certificates.issueLeaf(active(Port.CLIENT), Certificates.subject(null, user), List.of(), now, notAfter);
+    }
+
+    /// Issues a client's certificate without a common name, which is therefore no user.
+    ///
+    /// @param hosts the hosts for which it is also valid as a server, such as those of a proxy
+    /// @throws IllegalArgumentException if a host is neither a DNS name nor an IP address
+    public Identity issueWithoutUser(String name, List<String> hosts, Instant now, Instant notAfter) {
+        return Certificates.issueLeaf(
+                active(Port.CLIENT), Certificates.subject("client " + name, null), hosts, now, notAfter);
+    }
+
+    /// Issues the certificate of a command that has the file, for use in memory. Its user is `root`.
+    public Identity issueOperator(Port port, Instant now) {
+        return Certificates.issueLeaf(
+                active(port), Certificates.subject(Subjects.OPERATOR_UNIT, "root"), List.of(), now, activeExpiry());
     }
 
     Identity active(Port port) {

@@ -26,7 +26,7 @@ import java.util.regex.Pattern;
 /// - `active`: its certificate, its key in PKCS#8 and, during a rotation, its cross-certificate.
 /// - `retiring`: its certificate.
 ///
-/// Error messages never quote the contents.
+/// Text before the first line and after the last is ignored. Error messages never quote the contents.
 public final class ClusterCaFile {
     private static final String FORMAT = "Cetera cluster CA file, format ";
     private static final String FIRST_LINE = FORMAT + "1";
@@ -53,7 +53,7 @@ public final class ClusterCaFile {
             throw new IOException("read " + file + ": " + e.getMessage(), e);
         }
         try {
-            return parse(new String(bytes, StandardCharsets.ISO_8859_1));
+            return parse(decode(bytes));
         } catch (GeneralSecurityException e) {
             throw new IOException(file + " is not a usable cluster CA file: " + e.getMessage(), e);
         }
@@ -97,12 +97,36 @@ public final class ClusterCaFile {
         return text + "\n" + LAST_LINE + "\n";
     }
 
+    /// Decodes UTF-8, or the UTF-16 that Windows PowerShell writes, without a byte order mark.
+    private static String decode(byte[] bytes) {
+        boolean isUtf16 = bytes.length > 0 && Byte.toUnsignedInt(bytes[0]) >= 0xfe;
+        return new String(bytes, isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
+                .replace("\uFEFF", "")
+                .replace('\u00a0', ' ');
+    }
+
+    /// Returns the lines from [#FIRST_LINE] to [#LAST_LINE], without indentation, comments and blank lines.
+    private static List<String> contentLines(String text) throws GeneralSecurityException {
+        check(!text.isBlank(), "it is empty");
+        var lines = text.lines()
+                .map(String::strip)
+                .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+                .toList();
+        var headers = lines.stream().filter(line -> line.contains(FORMAT)).toList();
+        check(!headers.isEmpty(), "expected the output of 'ceteractl ca init'");
+        check(headers.size() == 1, "it contains more than one cluster CA file");
+        check(
+                !headers.getFirst().contains("Keep it secret"),
+                "its line breaks are lost; in YAML, write it as a block after '|'");
+        check(headers.getFirst().endsWith(FIRST_LINE), "its format is unknown to this release");
+        int first = lines.indexOf(headers.getFirst());
+        int last = lines.lastIndexOf(LAST_LINE);
+        check(last > first, "its last line is missing, as in a partial copy");
+        return lines.subList(first, last);
+    }
+
     private static ClusterCa parse(String text) throws GeneralSecurityException {
-        var lines = text.strip().lines().map(String::strip).toList();
-        check(!lines.isEmpty(), "it is empty");
-        check(lines.getFirst().startsWith(FORMAT), "expected the output of 'ceteractl ca init'");
-        check(lines.getFirst().equals(FIRST_LINE), "its format is unknown to this release");
-        check(lines.getLast().equals(LAST_LINE), "its last line is missing, as in a partial copy");
+        var lines = contentLines(text);
         var sections = new HashMap<String, List<Pem>>();
         for (var section : LABEL.splitAsStream(String.join("\n", lines)).skip(1).toList()) {
             var label = section.lines().findFirst().orElse("");

@@ -11,10 +11,12 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
 import java.util.Objects;
 
-/// Writes files with mode 0600, atomically and durably. Stateless.
-final class PrivateFiles {
+/// Writes files atomically and durably. New ones have mode 0600. Stateless.
+public final class PrivateFiles {
     private PrivateFiles() {}
 
     /// Writes a new file.
@@ -24,9 +26,9 @@ final class PrivateFiles {
         write(file.toAbsolutePath(), text, false);
     }
 
-    /// Writes a file, or replaces the target of a symbolic link. The owner is kept, because root may replace the file
-    /// of a service.
-    static void replace(Path file, String text) throws IOException {
+    /// Writes a file, or replaces the target of a symbolic link. Owner, group and mode are kept, because root may
+    /// replace the file of a service.
+    public static void replace(Path file, String text) throws IOException {
         write(Files.exists(file) ? file.toRealPath() : file.toAbsolutePath(), text, true);
     }
 
@@ -43,8 +45,8 @@ final class PrivateFiles {
                 while (bytes.hasRemaining()) {
                     var _ = channel.write(bytes);
                 }
-                if (replace && Files.exists(file) && !Files.getOwner(file).equals(Files.getOwner(temporary))) {
-                    Files.setOwner(temporary, Files.getOwner(file));
+                if (replace && Files.exists(file)) {
+                    copyAccess(file, temporary);
                 }
                 channel.force(true);
             }
@@ -58,6 +60,20 @@ final class PrivateFiles {
         }
         try (var channel = FileChannel.open(directory)) {
             channel.force(true);
+        }
+    }
+
+    private static void copyAccess(Path from, Path to) throws IOException {
+        if (!Files.getOwner(from).equals(Files.getOwner(to))) {
+            Files.setOwner(to, Files.getOwner(from));
+        }
+        var target = Files.getFileAttributeView(to, PosixFileAttributeView.class);
+        if (target != null) {
+            var source = Files.readAttributes(from, PosixFileAttributes.class);
+            if (!source.group().equals(target.readAttributes().group())) {
+                target.setGroup(source.group());
+            }
+            target.setPermissions(source.permissions());
         }
     }
 

@@ -117,7 +117,7 @@ class ClusterCaTest {
                 text.replace(keys.getLast(), ""),
                 "expected 2 PEM blocks after \"CA: client active\"",
                 text + text,
-                "a CA is listed twice",
+                "it contains more than one cluster CA file",
                 keys.getFirst(),
                 "expected the output of 'ceteractl ca init'");
         for (var edit : edits.entrySet()) {
