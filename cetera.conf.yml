@@ -3,6 +3,7 @@
 # With a configuration file, all other flags and ETCD_* variables are ignored. Keys are flag names. An omitted key keeps its
 # default, unless noted below. Types are strict: keep the quotes around quoted values, and do not quote numbers. Write a list
 # of URLs as one comma-separated string. The file may also be JSON. See docs/configuration.md.
+# docs/flags.md marks the settings that etcd lacks.
 
 # ---- Member ----
 
@@ -28,9 +29,9 @@ listen-client-urls: http://localhost:2379
 # Number of snapshot files and WAL files to keep; 0 keeps all.
 max-snapshots: 5
 max-wals: 5
-# Disk space beyond max-wals for members that catch up; 0 selects the default (Cetera only).
+# Disk space beyond max-wals for members that catch up; 0 selects the default.
 catch-up-wal-bytes: 0
-# Compile the request paths at startup, with load on a temporary store (Cetera only).
+# Compile the request paths at startup, with load on a temporary store.
 warm-up: true
 # Comma-separated origins allowed by CORS; * allows any. Unless set, it is * from release 3.4.
 # cors: ""
@@ -38,7 +39,7 @@ warm-up: true
 host-whitelist: "*"
 # Backend size that raises the NOSPACE alarm; 0 means 2 GiB, a negative value means no limit.
 quota-backend-bytes: 0
-# Shrink the backend file gradually while serving, when much of it is free (Cetera only).
+# Shrink the backend file gradually while serving, when much of it is free.
 online-defrag: true
 # Maximum number of operations in one branch of a transaction.
 max-txn-ops: 128

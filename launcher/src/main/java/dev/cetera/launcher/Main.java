@@ -11,10 +11,12 @@ import dev.cetera.config.Note.Phase;
 import dev.cetera.discovery.ClusterFullException;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
+import dev.cetera.disk.StandardStream;
 import dev.cetera.embed.Cetera;
 import dev.cetera.embed.NodeFactory;
 import dev.cetera.embed.Standalone;
 import dev.cetera.heap.HeapPlan;
+import dev.cetera.http2.GrpcTcpMetrics;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.Logs;
 import dev.cetera.loop.TimeSource;
@@ -25,12 +27,12 @@ import dev.cetera.version.Product;
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import java.io.FileDescriptor;
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.InvalidPathException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -51,7 +53,7 @@ public final class Main {
     static final int EXIT_FATAL = 1;
     private static final int EXIT_USAGE_ERROR = 2;
 
-    /// Not an exit code: the member has found damage, and its next start repairs it.
+    /// Not an exit code: the member's next start repairs its damage, or recovers its quorum.
     private static final int RESTART = -1;
 
     static final int EXIT_BY_SIGNAL = 128;
@@ -72,7 +74,7 @@ public final class Main {
     }
 
     private Main(CatchUpProgress progress) {
-        this(Standalone.nodeFactory(progress), progress, stream(FileDescriptor.out), stream(FileDescriptor.err), true);
+        this(Standalone.nodeFactory(progress), progress, System.out, System.err, true);
     }
 
     Main(NodeFactory factory, PrintStream out, PrintStream err) {
@@ -89,12 +91,20 @@ public final class Main {
     }
 
     private static PrintStream stream(FileDescriptor descriptor) {
-        return new PrintStream(new FileOutputStream(descriptor), true, StandardCharsets.UTF_8);
+        return new PrintStream(new StandardStream(descriptor).output(), true, StandardCharsets.UTF_8);
     }
 
     static void main(String[] args) {
+        System.setOut(stream(FileDescriptor.out));
+        System.setErr(stream(FileDescriptor.err));
         ServerNames.acceptAny();
-        int code = new Main().run(List.of(args), System.getenv());
+        int code;
+        try {
+            code = new Main().run(List.of(args), System.getenv());
+        } catch (InvalidPathException e) {
+            System.err.println(describeError(e));
+            code = EXIT_FATAL;
+        }
         if (code > EXIT_BY_SIGNAL) {
             Signals.raiseWithDefaultAction(code - EXIT_BY_SIGNAL);
         }
@@ -197,6 +207,7 @@ public final class Main {
 
     private int serve(Config config, NodeFactory nodeFactory, Logs logs, SystemdNotifier systemd)
             throws InterruptedException {
+        boolean _ = GrpcTcpMetrics.disable();
         var signalExitCode = new CompletableFuture<Integer>();
         var stopping = new AtomicBoolean();
         Signals.installHandler(signal -> {
@@ -271,6 +282,10 @@ public final class Main {
         if (cause instanceof RemovedException) {
             return EXIT_REMOVED;
         }
+        if (Standalone.isRecovering(cause)) {
+            LOG.notice("restarting the member to recover from the loss of its quorum");
+            return RESTART;
+        }
         if (Standalone.isRepairable(config, cause)) {
             LOG.error("restarting the member to repair it: " + describeError(cause));
             return RESTART;
@@ -288,9 +303,11 @@ public final class Main {
     }
 
     static String describeError(Throwable error) {
-        return error instanceof IOException ioException && ioException.getMessage() != null
-                ? IoErrors.describe(ioException)
-                : error.toString();
+        return switch (error) {
+            case IOException failure when failure.getMessage() != null -> IoErrors.describe(failure);
+            case InvalidPathException failure -> IoErrors.describe(failure);
+            default -> error.toString();
+        };
     }
 
     private static void logBanner(Config config, Version release) {

@@ -38,6 +38,12 @@ public enum FeatureGate {
             null,
             Support.SETTING,
             "Stop serving clients if this member's revisions differ from those of the majority."),
+    FAST_FAILOVER(
+            "FastFailover",
+            true,
+            null,
+            Support.SETTING,
+            "Hide a failed member, a slow disk or a cut link from clients. If off, failover is as in etcd."),
     SET_MEMBER_LOCAL_ADDR(
             "SetMemberLocalAddr", false, null, Support.SETTING, "Connect to peers from the advertised peer address."),
     TXN_MODE_WRITE_WITH_SHARED_BUFFER(
@@ -47,7 +53,11 @@ public enum FeatureGate {
             Support.IGNORED,
             "Share etcd's read buffer with write transactions."),
     FAST_LEASE_KEEP_ALIVE(
-            "FastLeaseKeepAlive", true, null, Support.IGNORED, "Renew a known lease without waiting for apply."),
+            "FastLeaseKeepAlive",
+            true,
+            null,
+            Support.IGNORED,
+            "Renew a known lease without waiting for apply, as Cetera does whenever that is safe."),
     PRIORITY_REQUEST(
             "PriorityRequest", false, null, Support.IGNORED, "Admit lease revocations for longer under overload.");
 
@@ -131,7 +141,9 @@ public enum FeatureGate {
             if (!name.equals(ALL_ALPHA)
                     && !name.equals(ALL_BETA)
                     && Stream.of(values()).noneMatch(gate -> gate.gateName.equals(name))) {
-                throw new BadLiteral("unrecognized feature gate: " + name);
+                var names = Stream.of(values()).map(gate -> gate.gateName).toList();
+                throw new BadLiteral(
+                        "unrecognized feature gate: " + name + ", expected one of: " + String.join(", ", names));
             }
         }
         return Map.copyOf(gates);

@@ -11,20 +11,27 @@ import java.util.List;
 final class FlagGroup {
     private final List<FlagSpec> flags;
     private final Support support;
+    private final boolean ceteraOnly;
 
     /// Creates an empty group whose flags have [Support#SETTING].
     FlagGroup() {
-        this(new ArrayList<>(), Support.SETTING);
+        this(new ArrayList<>(), Support.SETTING, false);
     }
 
-    private FlagGroup(List<FlagSpec> flags, Support support) {
+    private FlagGroup(List<FlagSpec> flags, Support support, boolean ceteraOnly) {
         this.flags = flags;
         this.support = support;
+        this.ceteraOnly = ceteraOnly;
     }
 
     /// Returns a view of this group that declares flags with another support status.
     FlagGroup withSupport(Support other) {
-        return new FlagGroup(flags, other);
+        return new FlagGroup(flags, other, ceteraOnly);
+    }
+
+    /// Returns a view of this group that declares flags which no etcd release has, and says so in their help.
+    FlagGroup ceteraOnly() {
+        return new FlagGroup(flags, support, true);
     }
 
     /// Appends flags that are declared elsewhere.
@@ -70,7 +77,8 @@ final class FlagGroup {
     }
 
     private <T> Setting<T> declare(String name, Kind kind, String defaultValue, String help, String... choices) {
-        flags.add(new FlagSpec(name, kind, defaultValue, List.of(choices), support, help));
+        var text = ceteraOnly ? help.replaceFirst("\\.?$", " (Cetera only)$0") : help;
+        flags.add(new FlagSpec(name, kind, defaultValue, List.of(choices), support, text));
         return new Setting<>(name);
     }
 }

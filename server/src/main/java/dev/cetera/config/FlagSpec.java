@@ -78,7 +78,7 @@ record FlagSpec(String name, Kind kind, String defaultValue, List<String> choice
             case GATES -> FeatureGate.parse(value);
             case CHOICE -> {
                 if (!choices.contains(value)) {
-                    throw new BadLiteral("invalid value");
+                    throw new BadLiteral("invalid value, expected one of: " + String.join(", ", choices));
                 }
                 yield value;
             }

@@ -87,7 +87,7 @@ final class FlagValidator {
         boolean hasDiscoverySrv = !flags.get(MemberSetting.DISCOVERY_SRV).isEmpty();
         var state = flags.get(MemberSetting.INITIAL_CLUSTER_STATE);
         if (!List.of(NEW, EXISTING).contains(state)) {
-            throw conflict("unexpected clusterState " + GoStrconv.quote(state));
+            throw conflict("unexpected clusterState " + GoStrconv.quote(state) + ", expected new or existing");
         }
         boolean hasInitialCluster = flags.isSet(MemberSetting.INITIAL_CLUSTER)
                 && !flags.get(MemberSetting.INITIAL_CLUSTER).isEmpty();
@@ -200,7 +200,7 @@ final class FlagValidator {
     private void checkCompactionMode() throws ConflictException {
         var mode = flags.get(MemberSetting.AUTO_COMPACTION_MODE);
         if (!List.of("", PERIODIC, REVISION).contains(mode)) {
-            throw conflict("unknown auto-compaction-mode " + GoStrconv.quote(mode));
+            throw conflict("unknown auto-compaction-mode " + GoStrconv.quote(mode) + ", expected periodic or revision");
         }
     }
 

@@ -95,7 +95,9 @@ public record LogOptions(
             case "zap" -> structuredFormat;
             case "capnslog" -> Format.TEXT;
             case "" -> settings.isSet(MemberSetting.LOG_FORMAT) ? structuredFormat : Format.BY_RELEASE;
-            default -> throw new IllegalArgumentException("unknown logger option " + GoStrconv.quote(logger));
+            default ->
+                throw new IllegalArgumentException(
+                        "unknown logger option " + GoStrconv.quote(logger) + ", expected zap or capnslog");
         };
     }
 

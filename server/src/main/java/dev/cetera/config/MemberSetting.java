@@ -10,7 +10,8 @@ import java.util.List;
 /// The member's flags, in the order of `--help`. See also [TlsSide] and [FeatureGate]. Immutable once initialized.
 ///
 /// To add a flag, declare it in its group and read its value with [Settings#get]. A constant is public if another
-/// package reads it that way; the values of the flags marked `SERVED` are in [Config].
+/// package reads it that way; the values of the flags marked `SERVED` are in [Config]. Declare a flag that no etcd
+/// release has with [FlagGroup#ceteraOnly].
 public final class MemberSetting {
     static final String DEFAULT_INITIAL_CLUSTER = "default=http://localhost:2380";
     static final String DEFAULT_PEER_URL = "http://localhost:2380";
@@ -60,12 +61,13 @@ public final class MemberSetting {
             .unsigned("max-snapshots", "5", "Maximum number of snapshot files to retain; 0 retains all.");
     static final Setting<Long> MAX_WALS = MEMBER.withSupport(CONFIG_COMPONENT)
             .unsigned("max-wals", "5", "Maximum number of WAL files to retain; 0 retains all.");
-    public static final Setting<Long> CATCH_UP_WAL_BYTES = MEMBER.unsigned(
-            "catch-up-wal-bytes",
-            "0",
-            "Disk space beyond --max-wals for members that catch up; 0 selects the default (Cetera only).");
-    public static final Setting<Boolean> WARM_UP = MEMBER.bool(
-            "warm-up", "true", "Compile the request paths at startup, with load on a temporary store (Cetera only).");
+    public static final Setting<Long> CATCH_UP_WAL_BYTES = MEMBER.ceteraOnly()
+            .unsigned(
+                    "catch-up-wal-bytes",
+                    "0",
+                    "Disk space beyond --max-wals for members that catch up; 0 selects the default.");
+    public static final Setting<Boolean> WARM_UP = MEMBER.ceteraOnly()
+            .bool("warm-up", "true", "Compile the request paths at startup, with load on a temporary store.");
     static final Setting<String> CORS = MEMBER.withSupport(CONFIG_COMPONENT)
             .text(
                     "cors",
@@ -81,11 +83,9 @@ public final class MemberSetting {
                     "quota-backend-bytes",
                     "0",
                     "Backend size that raises the NOSPACE alarm; 0 means 2 GiB, a negative value means no limit.");
-    static final Setting<Boolean> ONLINE_DEFRAG = MEMBER.withSupport(CONFIG_COMPONENT)
-            .bool(
-                    "online-defrag",
-                    "true",
-                    "Shrink the backend file gradually while serving, when much of it is free (Cetera only).");
+    static final Setting<Boolean> ONLINE_DEFRAG = MEMBER.ceteraOnly()
+            .withSupport(CONFIG_COMPONENT)
+            .bool("online-defrag", "true", "Shrink the backend file gradually while serving, when much of it is free.");
     static final Setting<Long> MAX_TXN_OPS = MEMBER.withSupport(CONFIG_COMPONENT)
             .unsigned("max-txn-ops", "128", "Maximum number of operations in one branch of a transaction.");
     static final Setting<Long> MAX_REQUEST_BYTES = MEMBER.withSupport(CONFIG_COMPONENT)
@@ -130,26 +130,30 @@ public final class MemberSetting {
     static final Setting<String> INITIAL_CLUSTER_TOKEN = CLUSTERING
             .withSupport(CONFIG_COMPONENT)
             .text("initial-cluster-token", "etcd-cluster", "Token that makes the cluster ID unique at bootstrap.");
-    public static final Setting<String> INITIAL_CLUSTER_RELEASE = CLUSTERING.choice(
-            "initial-cluster-release",
-            "3.3",
-            "etcd release of a new cluster, ignored when the member has data or joins a cluster",
-            "3.3",
-            "3.4",
-            "3.5",
-            "3.6",
-            "3.7",
-            "latest");
-    public static final Setting<String> AUTO_UPGRADE_RELEASE = CLUSTERING.choice(
-            "auto-upgrade-release",
-            "off",
-            "Release to which the cluster version rises once every member has this setting or runs that etcd",
-            "off",
-            "3.4",
-            "3.5",
-            "3.6",
-            "3.7",
-            "latest");
+    public static final Setting<String> INITIAL_CLUSTER_RELEASE = CLUSTERING
+            .ceteraOnly()
+            .choice(
+                    "initial-cluster-release",
+                    "3.3",
+                    "etcd release of a new cluster, ignored when the member has data or joins a cluster",
+                    "3.3",
+                    "3.4",
+                    "3.5",
+                    "3.6",
+                    "3.7",
+                    "latest");
+    public static final Setting<String> AUTO_UPGRADE_RELEASE = CLUSTERING
+            .ceteraOnly()
+            .choice(
+                    "auto-upgrade-release",
+                    "off",
+                    "Release to which the cluster version rises once every member has this setting or runs that etcd",
+                    "off",
+                    "3.4",
+                    "3.5",
+                    "3.6",
+                    "3.7",
+                    "latest");
     public static final Setting<Long> MAX_LEARNERS = CLUSTERING.signed(
             "max-learners",
             "1",
@@ -169,24 +173,29 @@ public final class MemberSetting {
     static final Setting<Boolean> STRICT_RECONFIG_CHECK = CLUSTERING
             .withSupport(CONFIG_COMPONENT)
             .bool("strict-reconfig-check", "true", "Reject membership changes that would cause quorum loss.");
-    public static final Setting<Boolean> STRICT_JOIN_CHECK = CLUSTERING.bool(
-            "strict-join-check",
-            "false",
-            "Refuse to join with an empty data directory under the ID of a member that has run before.");
-    public static final Setting<Boolean> AUTOPILOT = CLUSTERING.bool(
-            "autopilot",
-            "false",
-            "Join, replace and promote members, and stay below the quota, automatically (Cetera only).");
-    public static final Setting<List<Url>> JOIN = CLUSTERING.urls(
-            "join",
-            "",
-            "Comma-separated peer URLs of the cluster to join. Needs --autopilot; ignored when the member has data.");
-    public static final Setting<String> JOIN_USER = CLUSTERING.text(
-            "join-user",
-            "",
-            "User with the role root, to join a cluster with authentication but without peer certificates.");
+    public static final Setting<Boolean> STRICT_JOIN_CHECK = CLUSTERING
+            .ceteraOnly()
+            .bool(
+                    "strict-join-check",
+                    "false",
+                    "Refuse to join with an empty data directory under the ID of a member that has run before.");
+    public static final Setting<Boolean> AUTOPILOT = CLUSTERING
+            .ceteraOnly()
+            .bool("autopilot", "false", "Join, replace and promote members, and stay below the quota, automatically.");
+    public static final Setting<List<Url>> JOIN = CLUSTERING
+            .ceteraOnly()
+            .urls(
+                    "join",
+                    "",
+                    "Comma-separated peer URLs of the cluster to join. Needs --autopilot; ignored when the member has data.");
+    public static final Setting<String> JOIN_USER = CLUSTERING
+            .ceteraOnly()
+            .text(
+                    "join-user",
+                    "",
+                    "User with the role root, to join a cluster with authentication but without peer certificates.");
     public static final Setting<String> JOIN_PASSWORD =
-            CLUSTERING.text("join-password", "", "Password of --join-user.");
+            CLUSTERING.ceteraOnly().text("join-password", "", "Password of --join-user.");
     public static final Setting<Boolean> ENABLE_V2 = CLUSTERING.bool(
             "enable-v2",
             "true",
@@ -315,18 +324,21 @@ public final class MemberSetting {
             "Longest silence of a member, also during a watch, in milliseconds; 0 for none.");
 
     static final FlagGroup SECURITY = new FlagGroup();
-    public static final Setting<String> CLUSTER_CA = SECURITY.text(
-            "cluster-ca",
-            "",
-            "Path to the file of 'ceteractl ca init'. Enables mutual TLS with certificates that the member issues.");
-    public static final Setting<List<String>> CLUSTER_CA_SAN = SECURITY.list(
-            "cluster-ca-san",
-            "",
-            "Comma-separated host names and IP addresses for these certificates, besides those of the URLs.");
-    public static final Setting<Duration> CLUSTER_CA_CERT_VALIDITY = SECURITY.duration(
-            "cluster-ca-cert-validity",
-            "24h0m0s",
-            "Validity of these certificates. They are renewed after half of it.");
+    public static final Setting<String> CLUSTER_CA = SECURITY.ceteraOnly()
+            .text(
+                    "cluster-ca",
+                    "",
+                    "Path to the file of 'ceteractl ca init'. Enables mutual TLS with certificates that the member issues.");
+    public static final Setting<List<String>> CLUSTER_CA_SAN = SECURITY.ceteraOnly()
+            .list(
+                    "cluster-ca-san",
+                    "",
+                    "Comma-separated host names and IP addresses for these certificates, besides those of the URLs.");
+    public static final Setting<Duration> CLUSTER_CA_CERT_VALIDITY = SECURITY.ceteraOnly()
+            .duration(
+                    "cluster-ca-cert-validity",
+                    "24h0m0s",
+                    "Validity of these certificates. They are renewed after half of it.");
 
     static {
         SECURITY.include(TlsSide.flags());
@@ -344,10 +356,11 @@ public final class MemberSetting {
                     "Do not verify a peer's address against the SANs in its certificate.");
     static final Setting<List<String>> CIPHER_SUITES = SECURITY.withSupport(CONFIG_COMPONENT)
             .list("cipher-suites", "", "Comma-separated TLS cipher suites, by Go's names; empty selects the defaults.");
-    public static final Setting<List<String>> CLIENT_CERT_ALLOWED_CN = SECURITY.list(
-            "client-cert-allowed-cn",
-            "",
-            "Comma-separated common names, one of which a client certificate must have (a file key in etcd).");
+    public static final Setting<List<String>> CLIENT_CERT_ALLOWED_CN = SECURITY.ceteraOnly()
+            .list(
+                    "client-cert-allowed-cn",
+                    "",
+                    "Comma-separated common names, one of which a client certificate must have (a file key in etcd).");
     public static final Setting<String> TLS_MIN_VERSION =
             SECURITY.text("tls-min-version", "TLS1.2", "Lowest TLS version: TLS1.2 or TLS1.3.");
     public static final Setting<String> TLS_MAX_VERSION =
@@ -430,13 +443,13 @@ public final class MemberSetting {
             "0",
             "Requests sampled per million, among those without a trace context.");
 
-    static final FlagGroup USAGE = new FlagGroup();
-    public static final Setting<Long> USAGE_PREFIX_DEPTH = USAGE.signed(
-            "usage-prefix-depth", "2", "Path segments of the prefixes in 'ceteractl top', from 1 to 16 (Cetera only).");
-    public static final Setting<String> LIMITS_FILE = USAGE.text(
-            "limits-file", "", "YAML file with quotas and rate limits, reloaded when it changes (Cetera only).");
+    static final FlagGroup USAGE = new FlagGroup().ceteraOnly();
+    public static final Setting<Long> USAGE_PREFIX_DEPTH =
+            USAGE.signed("usage-prefix-depth", "2", "Path segments of the prefixes in 'ceteractl top', from 1 to 16.");
+    public static final Setting<String> LIMITS_FILE =
+            USAGE.text("limits-file", "", "YAML file with quotas and rate limits, reloaded when it changes.");
     public static final Setting<String> AUDIT_LOG_PATH =
-            USAGE.text("audit-log-path", "", "File of the audit log, or '-' for standard output (Cetera only).");
+            USAGE.text("audit-log-path", "", "File of the audit log, or '-' for standard output.");
     public static final Setting<Boolean> AUDIT_LOG_READS =
             USAGE.bool("audit-log-reads", "false", "Also write reads to the audit log.");
     public static final Setting<Long> AUDIT_LOG_MAXSIZE =

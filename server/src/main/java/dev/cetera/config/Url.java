@@ -54,7 +54,9 @@ public record Url(String scheme, String host, String port) implements Comparable
             throw new BadLiteral("URL must not contain a path: " + text);
         }
         var ipv6Host = address.group(1);
-        return new Url(scheme, ipv6Host != null ? ipv6Host : address.group(2), address.group(3));
+        // The percent sign before the zone of an IPv6 address is escaped.
+        var host = ipv6Host != null ? ipv6Host.replaceFirst("%25(?=.)", "%") : address.group(2);
+        return new Url(scheme, host, address.group(3));
     }
 
     private static BadLiteral badScheme(String text) {
@@ -90,6 +92,6 @@ public record Url(String scheme, String host, String port) implements Comparable
 
     @Override
     public String toString() {
-        return scheme + "://" + address();
+        return scheme + "://" + (address().startsWith("[") ? address().replace("%", "%25") : address());
     }
 }

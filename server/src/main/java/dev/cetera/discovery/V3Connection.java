@@ -7,6 +7,7 @@ import dev.cetera.config.MemberSetting;
 import dev.cetera.config.Settings;
 import dev.cetera.discovery.Registry.UnavailableException;
 import dev.cetera.endpoint.EndpointAddress;
+import dev.cetera.endpoint.Ipv6Zones;
 import dev.cetera.endpoint.TlsContexts;
 import dev.cetera.net.EventLoops;
 import dev.cetera.rpc.MetadataKeys;
@@ -115,7 +116,7 @@ final class V3Connection implements AutoCloseable {
                 certificate,
                 path(settings.get(MemberSetting.DISCOVERY_KEY)),
                 skipVerify ? TlsContexts.Checks.NONE : TlsContexts.Checks.ALL,
-                address.isSocketFile() ? address.authority() : address.host());
+                address.isSocketFile() ? address.authority() : Ipv6Zones.withoutZone(address.host()));
         if (address.cleartext()) {
             return null;
         }
@@ -279,7 +280,7 @@ final class V3Connection implements AutoCloseable {
                     .channelType(eventLoops.outgoingUnixChannelType());
         }
         if (URI.create("//" + address.authority()).getHost() != null) {
-            return NettyChannelBuilder.forAddress(address.host(), address.port())
+            return NettyChannelBuilder.forAddress(Ipv6Zones.withNumericZone(address.host()), address.port())
                     .channelType(eventLoops.outgoingChannelType());
         }
         // gRPC cannot resolve host names with an underscore, which Docker Compose assigns.

@@ -193,7 +193,8 @@ final class ClientPort implements AutoCloseable {
         port.drain(GRACE_MILLIS + 2 * config.raft().electionMillis(), this::callsInFlight);
     }
 
-    private long callsInFlight() {
+    /// Returns the number of unary calls and v2 requests that wait for their response.
+    long callsInFlight() {
         var grpc = services;
         var http = v2.get();
         return (grpc == null ? 0 : grpc.unaryInFlight()) + (http == null ? 0 : http.inFlight());

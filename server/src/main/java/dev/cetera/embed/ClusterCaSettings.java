@@ -5,6 +5,7 @@ import dev.cetera.config.Config;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.config.TlsSide;
 import dev.cetera.config.Url;
+import dev.cetera.endpoint.Ipv6Zones;
 import dev.cetera.logs.Log;
 import dev.cetera.tls.MemberCertificates;
 import java.io.IOException;
@@ -38,13 +39,19 @@ final class ClusterCaSettings {
             throw new IOException("--cluster-ca-cert-validity must be at least " + MIN_VALIDITY.toSeconds() + "s");
         }
         var urlHosts = Stream.concat(urls(config), config.addresses().listenMetrics().stream())
-                .map(Url::host)
+                .map(url -> Ipv6Zones.withoutZone(url.host()))
                 .filter(host -> !host.isEmpty()
                         && !host.startsWith("/")
                         && !List.of("0.0.0.0", "::").contains(host));
         var hosts = Stream.concat(
                 urlHosts, settings.get(MemberSetting.CLUSTER_CA_SAN).stream().map(String::strip));
-        return new MemberCertificates(file(config), config.name(), hosts.toList(), validity, InstantSource.system());
+        return new MemberCertificates(
+                file(config),
+                Path.of(config.dataDir(), "member", "dropped-cas"),
+                config.name(),
+                hosts.toList(),
+                validity,
+                InstantSource.system());
     }
 
     /// Logs the CAs in use, and warns of what they do not protect.

@@ -9,6 +9,7 @@ import dev.cetera.config.TlsSide;
 import dev.cetera.config.Url;
 import dev.cetera.discovery.Discovery;
 import dev.cetera.disk.Disk;
+import dev.cetera.endpoint.Ipv6Zones;
 import dev.cetera.listener.MuxListener;
 import dev.cetera.logs.Log;
 import dev.cetera.net.EventLoops;
@@ -16,6 +17,8 @@ import dev.cetera.net.ListenOptions;
 import dev.cetera.net.ListenOptions.ServedProtocols;
 import dev.cetera.net.ListenerSecurity;
 import dev.cetera.node.bootstrap.DirPermissionCheck;
+import dev.cetera.node.certificate.SeenCertificates;
+import dev.cetera.recovery.RecoveryFiles;
 import dev.cetera.tls.AllowedNames;
 import dev.cetera.tls.CertificateExpiry;
 import dev.cetera.tls.ClientTls;
@@ -30,6 +33,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -55,6 +59,8 @@ public final class Listeners {
     private final Config.Tls clientTlsConfig;
     /// Null without `--cluster-ca`. With it, `peers` and `clients` have no files.
     private final @Nullable MemberCertificates memberCertificates;
+    private final SeenCertificates seenCertificates = new SeenCertificates(InstantSource.system());
+
     /// Created lazily for the first TLS URL.
     private @Nullable ServerTls clientTls;
 
@@ -114,7 +120,10 @@ public final class Listeners {
         DirPermissionCheck.warnIfAccessible(Disk.real(), directory);
         return SelfSigned.loadOrGenerate(
                 directory,
-                urls.stream().map(Url::host).distinct().toList(),
+                urls.stream()
+                        .map(url -> Ipv6Zones.withoutZone(url.host()))
+                        .distinct()
+                        .toList(),
                 config.settings().get(MemberSetting.SELF_SIGNED_CERT_VALIDITY));
     }
 
@@ -272,6 +281,7 @@ public final class Listeners {
             tls = memberCertificates != null
                     ? memberCertificates.server(Port.CLIENT, policy, names)
                     : openServerTls(tlsConfig, url, new ServerTls.Rules(names, Config.PeerAddress.ANY));
+            tls = tls.withObserver(seenCertificates::onConnect);
             clientTls = tls;
         }
         return tls;
@@ -286,6 +296,25 @@ public final class Listeners {
         }
         return CertificateExpiry.of(
                 List.of(clientTlsConfig, peerTlsConfig, TlsSettings.outgoingTls(config, TlsSide.PEER, peerTlsConfig)));
+    }
+
+    SeenCertificates seenCertificates() {
+        return seenCertificates;
+    }
+
+    RecoveryFiles.Settings recoverySettings() throws IOException {
+        var tls = TlsSettings.outgoingTls(config, TlsSide.PEER, peerTlsConfig);
+        return new RecoveryFiles.Settings(
+                absolute(config.walDir()),
+                absolute(config.settings().get(MemberSetting.CLUSTER_CA)),
+                absolute(tls.certificate()),
+                absolute(tls.key()));
+    }
+
+    private static String absolute(@Nullable String path) {
+        return path == null || path.isEmpty()
+                ? ""
+                : Path.of(path).toAbsolutePath().toString();
     }
 
     /// Returns the state of the cluster CA file; empty without `--cluster-ca`.

@@ -53,6 +53,7 @@ final class MemberServer {
     private volatile @Nullable PeerPort peerListener;
     private volatile @Nullable ClientPort clientListener;
     private volatile NodeFactory.@Nullable RunningMember member;
+    private volatile @Nullable RecoveryWatcher recoveryWatcher;
 
     /// Null if the member has a WAL from an earlier start.
     private volatile @Nullable FirstStart firstStart;
@@ -132,6 +133,7 @@ final class MemberServer {
         running.attach(eventLoops.heapPool());
         new MetricsBinder(metrics).bind(node, release, config.settings(), eventLoops, peers.transport());
         listeners.certificateExpiries().forEach(metrics.files::bindCertificate);
+        metrics.files.bindClientCertificates(listeners.seenCertificates()::validityByName);
         listeners.logClientTls();
         serveMetrics(listeners, node);
         var services =
@@ -141,6 +143,11 @@ final class MemberServer {
         }
         var registry = clients.register(services, node);
         peers.serve(running, services);
+        var watcher = new RecoveryWatcher(DiskMember.memberConfig(config), node, peers.clientListener(), onFatal);
+        recoveryWatcher = watcher;
+        watcher.start();
+        var recoverySettings = listeners.recoverySettings();
+        var _ = running.ready().thenRun(() -> watcher.store(recoverySettings));
         // Disconnect clients, because open watches would keep reporting the diverged revisions.
         var _ = running.diverged().thenRun(clients::disconnect);
         var _ = running.ready()
@@ -174,7 +181,8 @@ final class MemberServer {
                 limits,
                 shape,
                 () -> delaysClients && peers.hasQuorumWithout(node),
-                () -> metrics.grpc.unaryRequests() + node.revision());
+                () -> metrics.grpc.requests() + metrics.v2.requests() + (long) metrics.server.proposalsApplied.value(),
+                clientListener()::callsInFlight);
         warmUp = newWarmUp;
         if (closed) {
             newWarmUp.stop(STOPPING);
@@ -301,6 +309,9 @@ final class MemberServer {
             return;
         }
         closed = true;
+        if (recoveryWatcher != null) {
+            recoveryWatcher.close();
+        }
         var currentWarmUp = warmUp;
         if (currentWarmUp != null) {
             currentWarmUp.stop(STOPPING);

@@ -58,6 +58,11 @@ record MetricsBinder(Metrics metrics) {
         metrics.server.proposalsPending.bind(engine::proposalsWaiting);
         metrics.server.quotaBytes.set((double) config.reportedQuotaBytes());
         metrics.disk.walWriteBytes.bind(engine::walBytesWritten);
+        metrics.failover.bindCutLinks(
+                () -> engine.state().membership().members().stream()
+                        .map(Member::id)
+                        .toList(),
+                id -> engine.failover().cutLinks().contains(id));
         backend.setCommitObserver(phases -> {
             metrics.disk.commitRebalance.observeNanos(phases.rebalanceNanos());
             metrics.disk.commitSpill.observeNanos(phases.spillNanos());
@@ -124,7 +129,7 @@ record MetricsBinder(Metrics metrics) {
         bind("waiting", eventLoops.clientMemory().waiting());
         var unsentRefusals = eventLoops.clientMemory().unsentRefusals();
         metrics.memory.bindBudget(
-                "unsent", ClientMemory.UNSENT_BYTES, eventLoops.unsentBytes()::get, unsentRefusals::count);
+                "unsent", ClientMemory.UNSENT_BYTES, eventLoops.unsentBudget()::usedBytes, unsentRefusals::count);
         var connections = eventLoops.limit();
         metrics.memory.bindBudget("connections", connections.limitBytes(), connections::usedBytes, connections::pauses);
         metrics.memory.bindPool(eventLoops.heapPool().limitBytes(), eventLoops.heapPool()::usedBytes);

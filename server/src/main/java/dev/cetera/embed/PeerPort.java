@@ -56,6 +56,7 @@ final class PeerPort implements AutoCloseable {
         this.clientListener = new HttpPeerClient(eventLoops, tls, config.raft().electionMillis(), clusterId::get);
         clientListener.dialClientUrlsWith(listeners::clientUrlDialTls);
         clientListener.reportClusterCaWith(listeners::clusterCa);
+        clientListener.reportClientCertificatesWith(listeners.seenCertificates()::report);
         try {
             this.port = MuxListener.forPeers(
                     eventLoops,

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +57,10 @@ final class ScratchCluster implements AutoCloseable {
     }
 
     /// Starts the members, and returns a workload that is connected to them until [#close].
-    Workload start() throws IOException, InterruptedException {
+    ///
+    /// @param proceed polled between the steps, and may block; false ends the start early
+    Workload start(BooleanSupplier proceed) throws IOException, InterruptedException {
+        var workload = new Workload(clientLoops);
         var names = shape.replicated() ? List.of("a", "b") : List.of("a");
         for (var name : names) {
             members.add(Cetera.startScratch(
@@ -69,6 +73,9 @@ final class ScratchCluster implements AutoCloseable {
                             onFatal,
                             new CatchUpProgress(TimeSource.system()),
                             WAL_OPTIONS)));
+            if (!proceed.getAsBoolean()) {
+                return workload;
+            }
         }
         for (var member : members) {
             member.awaitServing(START_TIMEOUT.toMillis());
@@ -79,12 +86,11 @@ final class ScratchCluster implements AutoCloseable {
                 : ClientTls.open(skipVerifyTls, TlsPolicy.DEFAULT, AllowedNames.ANY, "")
                         .forGrpc();
         var urls = names.stream().flatMap(name -> clientUrls(name).stream()).toList();
-        var workload = new Workload(clientLoops);
-        for (int i = 0; i < CONNECTIONS; i++) {
+        for (int i = 0; i < CONNECTIONS && proceed.getAsBoolean(); i++) {
             var url = urls.get(i % urls.size());
             workload.connect(clientLoops.unixAddress(url.address()), url.isSecure() ? tls : null);
         }
-        if (shape.replicated()) {
+        if (shape.replicated() && proceed.getAsBoolean()) {
             workload.moveLeader(members.getLast().memberId());
         }
         return workload;

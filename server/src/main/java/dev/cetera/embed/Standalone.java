@@ -64,4 +64,9 @@ public final class Standalone {
     public static boolean isRepairable(Config config, Throwable failure) {
         return JoinStep.isRepairable(config, failure);
     }
+
+    /// Returns whether a member has ended so that its next start recovers from a lost quorum.
+    public static boolean isRecovering(Throwable cause) {
+        return cause instanceof RecoveryWatcher.RestartException;
+    }
 }

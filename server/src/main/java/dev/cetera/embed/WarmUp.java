@@ -3,6 +3,7 @@ package dev.cetera.embed;
 import dev.cetera.heap.HeapPlan;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.MutedThreads;
+import dev.cetera.warmup.IdleDetector;
 import dev.cetera.warmup.ScratchDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,38 +16,35 @@ import org.jspecify.annotations.Nullable;
 
 /// Sends a few thousand requests to a [ScratchCluster], so that the JVM has compiled the common paths before clients
 /// use them. Whatever happens to the warm-up, the real member continues, and its clients wait for at most
-/// [Limits#delay].
+/// [Limits#delay]. Once the member serves, the warm-up runs only while the member is [idle][IdleDetector].
 ///
 /// Thread-safe. One thread sends the requests. Another supervises it, and never waits for the disk or a socket.
 final class WarmUp {
     private static final Log LOG = Log.of("embed");
-    private static final long POLL_MILLIS = 20;
-    private static final String UNDER_LOAD_REASON = "the member is under load";
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
     /// How long a member that stops waits for the deletion of the temporary files.
     private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(2);
 
-    /// This many real requests within a second are a load, which needs the processors and compiles the same code.
-    private static final long LOAD_REQUESTS = 100;
-
-    /// How long a member that already serves waits before it warms up. The rest of its cluster may still be
-    /// starting on the same processors, and clients that were waiting for it make the warm-up unnecessary.
-    private static final long GRACE_MILLIS = 700;
+    /// This many real requests have compiled the code that the member's clients use.
+    private static final long SUFFICIENT_REAL_REQUESTS = 5_000;
 
     /// The bounds of a warm-up.
     ///
     /// @param parent the directory that receives the temporary one
     /// @param calls the number of calls after which it is complete
     /// @param delay the longest time for which it keeps a member from serving
-    /// @param duration the longest time for which it runs
+    /// @param duration the longest time for which it runs or is paused
     /// @param freeHeapBytes the part of the maximum heap that must be unused, because no budget counts its memory
     record Limits(Path parent, long calls, Duration delay, Duration duration, long freeHeapBytes) {
         static Limits defaults() {
+            var tmpDir = System.getenv().getOrDefault("TMPDIR", "");
+            var javaTmpDir = System.getProperty("java.io.tmpdir");
             return new Limits(
-                    Path.of(System.getProperty("java.io.tmpdir")),
+                    Path.of(tmpDir.isEmpty() || !javaTmpDir.equals("/tmp") ? javaTmpDir : tmpDir),
                     5_000,
                     Duration.ofSeconds(5),
-                    Duration.ofSeconds(15),
+                    Duration.ofSeconds(45),
                     96L << 20);
         }
     }
@@ -55,11 +53,15 @@ final class WarmUp {
     private final ScratchCluster.ClusterSpec shape;
     private final BooleanSupplier clusterServes;
     private final LongSupplier realRequests;
+    private final LongSupplier realInFlight;
     private final CompletableFuture<Void> mayServe = new CompletableFuture<>();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
     /// Why the warm-up stops early. The first reason counts.
     private final CompletableFuture<String> stopReason = new CompletableFuture<>();
+
+    /// Incomplete while the warm-up is paused. Only the supervisor replaces it.
+    private volatile CompletableFuture<Void> resumed = new CompletableFuture<>();
 
     private volatile long calls;
     private volatile @Nullable Throwable failure;
@@ -69,11 +71,18 @@ final class WarmUp {
     /// @param clusterServes whether clients can use other members instead. From the first time that it
     ///     returns false, this member serves
     /// @param realRequests the number of requests that the real member has received or replicated
-    WarmUp(Limits limits, ScratchCluster.ClusterSpec shape, BooleanSupplier clusterServes, LongSupplier realRequests) {
+    /// @param realInFlight the number of them that wait for their response
+    WarmUp(
+            Limits limits,
+            ScratchCluster.ClusterSpec shape,
+            BooleanSupplier clusterServes,
+            LongSupplier realRequests,
+            LongSupplier realInFlight) {
         this.limits = limits;
         this.shape = shape;
         this.clusterServes = clusterServes;
         this.realRequests = realRequests;
+        this.realInFlight = realInFlight;
     }
 
     /// Starts the warm-up, and returns a future that completes when the member should serve clients.
@@ -95,9 +104,6 @@ final class WarmUp {
     private void supervise() {
         long startNanos = System.nanoTime();
         try {
-            if (mayServe.isDone()) {
-                awaitGracePeriod();
-            }
             checkHeap();
             if (!stopReason.isDone()) {
                 // This also starts the JDK's timer thread, which must not inherit the muting.
@@ -113,34 +119,51 @@ final class WarmUp {
         }
     }
 
-    private void awaitGracePeriod() {
-        long requestsBefore = realRequests.getAsLong();
-        stopReason
-                .copy()
-                .completeOnTimeout("", GRACE_MILLIS, TimeUnit.MILLISECONDS)
-                .join();
-        if (realRequests.getAsLong() - requestsBefore >= LOAD_REQUESTS) {
-            stop(UNDER_LOAD_REASON);
-        }
-    }
-
     private void monitor(Thread client, long startNanos) throws InterruptedException {
-        long windowStartNanos = startNanos;
-        long requestsBefore = realRequests.getAsLong();
-        while (!client.join(Duration.ofMillis(POLL_MILLIS))) {
-            long now = System.nanoTime();
-            long requests = realRequests.getAsLong();
-            if (!mayServe.isDone() || now - windowStartNanos >= TimeUnit.SECONDS.toNanos(1)) {
-                windowStartNanos = now;
-                requestsBefore = requests;
-            } else if (requests - requestsBefore >= LOAD_REQUESTS) {
-                stop(UNDER_LOAD_REASON);
+        while (!mayServe.isDone()) {
+            resumed.complete(null);
+            if (client.join(POLL_INTERVAL)) {
+                return;
             }
             checkHeap();
-            if (stopReason.isDone() || now - startNanos >= limits.delay().toNanos() || !clusterServes.getAsBoolean()) {
+            if (stopReason.isDone()
+                    || System.nanoTime() - startNanos >= limits.delay().toNanos()
+                    || !clusterServes.getAsBoolean()) {
+                pause();
                 mayServe.complete(null);
             }
         }
+        long requestsBefore = realRequests.getAsLong();
+        var idleDetector = new IdleDetector(System.nanoTime(), requestsBefore);
+        while (!client.join(POLL_INTERVAL)) {
+            long requests = realRequests.getAsLong();
+            if (requests - requestsBefore >= SUFFICIENT_REAL_REQUESTS) {
+                stop("the member is under load");
+            }
+            checkHeap();
+            if (idleDetector.sample(System.nanoTime(), requests, realInFlight.getAsLong())) {
+                resumed.complete(null);
+            } else {
+                pause();
+            }
+        }
+    }
+
+    private void pause() {
+        if (resumed.isDone()) {
+            resumed = new CompletableFuture<>();
+        }
+    }
+
+    /// Waits while the warm-up is paused, and returns whether it should continue.
+    private boolean awaitResumed() {
+        CompletableFuture.anyOf(resumed, stopReason).join();
+        return !stopReason.isDone();
+    }
+
+    /// Returns whether the sender of the requests waits for the member to become idle.
+    boolean isPaused() {
+        return resumed.getNumberOfDependents() > 0;
     }
 
     private void checkHeap() {
@@ -150,12 +173,15 @@ final class WarmUp {
     }
 
     private void run() {
+        if (!awaitResumed()) {
+            return;
+        }
         try (var _ = MutedThreads.muteCurrentThread();
                 var directory = ScratchDirectory.createIn(limits.parent());
                 var cluster = new ScratchCluster(directory.path(), shape);
-                var workload = cluster.start()) {
-            while (workload.calls() < limits.calls() && !stopReason.isDone()) {
-                workload.cycle(() -> !stopReason.isDone());
+                var workload = cluster.start(this::awaitResumed)) {
+            while (workload.calls() < limits.calls() && awaitResumed()) {
+                workload.cycle(this::awaitResumed);
                 calls = workload.calls();
             }
         } catch (IOException | InterruptedException | RuntimeException | Error error) {

@@ -6,6 +6,7 @@ import static dev.cetera.http2.Http2StreamWriter.MAX_CHUNK_BYTES;
 import dev.cetera.heap.HeapSize;
 import dev.cetera.memory.MemoryBudget;
 import dev.cetera.memory.Reservation;
+import dev.cetera.memory.UnsentAccount;
 import dev.cetera.rpc.ChunkedResponseSink.ChunkConsumer;
 import dev.cetera.rpc.ChunkedResponseSink.Source;
 import dev.cetera.rpc.DirectConnection.Frames;
@@ -44,7 +45,8 @@ final class ChunkedResponses {
     /// without this limit every response would produce one.
     private static final int MAX_PRODUCING = 2;
 
-    /// A chunk above this size, which only a large key-value causes, needs a reservation.
+    /// A chunk above this size, which only a large key-value causes, needs a reservation. Up to this size, every chunk
+    /// counts as unsent.
     private static final int OVERSIZED_BYTES = 2 * MAX_CHUNK_BYTES;
 
     /// What a chunk reserves until its size is known. It suffices for any key-value under the default request limit.
@@ -53,6 +55,7 @@ final class ChunkedResponses {
     private final Http2StreamWriter writer;
     private final GrpcHttp2ConnectionHandler connection;
     private final MemoryBudget chunkBudget;
+    private final UnsentAccount unsent;
 
     /// Null until the first streamed response.
     private MemoryBudget.@Nullable Account chunkAccount;
@@ -67,7 +70,12 @@ final class ChunkedResponses {
     /// The number of response chunks that are being produced, or are waiting for flow control or the socket.
     private int pendingChunks;
 
-    ChunkedResponses(Http2StreamWriter writer, GrpcHttp2ConnectionHandler connection, MemoryBudget chunkBudget) {
+    ChunkedResponses(
+            Http2StreamWriter writer,
+            GrpcHttp2ConnectionHandler connection,
+            MemoryBudget chunkBudget,
+            UnsentAccount unsent) {
+        this.unsent = unsent;
         this.writer = writer;
         this.connection = connection;
         this.chunkBudget = chunkBudget;
@@ -268,7 +276,10 @@ final class ChunkedResponses {
                 responses.remove(id);
                 end();
             }
+            int heldBytes = Math.min(data.readableBytes(), OVERSIZED_BYTES);
+            unsent.addHeldBytes(heldBytes);
             writer.write(context, id, data).addListener(_ -> {
+                unsent.addHeldBytes(-heldBytes);
                 reservation.release();
                 onChunkDone(this);
             });

@@ -2,12 +2,14 @@ package dev.cetera.http2;
 
 import dev.cetera.memory.MemoryBudget;
 import dev.cetera.memory.Reservation;
+import dev.cetera.memory.UnsentAccount;
 import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.Connections;
 import dev.cetera.rpc.DirectConnection;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Error;
@@ -48,6 +50,8 @@ final class Http2StreamWriter implements DirectConnection {
     private final LongConsumer sentBytesCounter;
     private final Calls calls;
     private final ResponseBacklog responseBacklog;
+    private final UnsentAccount unsent;
+    private final EventAdmission eventAdmission;
     private final MemoryBudget chunkBudget;
 
     /// Null until the first chunked response.
@@ -78,12 +82,19 @@ final class Http2StreamWriter implements DirectConnection {
         void cancelCall(ChannelHandlerContext ctx, int stream) throws Http2Exception;
     }
 
-    Http2StreamWriter(GrpcHttp2ConnectionHandler connection, ListenerContext listenerContext, Calls calls) {
+    Http2StreamWriter(
+            Channel channel,
+            GrpcHttp2ConnectionHandler connection,
+            ListenerContext listenerContext,
+            UnsentAccount unsent,
+            Calls calls) {
         this.connection = connection;
         this.timeouts = listenerContext.timeouts();
         this.sentBytesCounter = listenerContext.directServices().responseBytesCounter();
-        this.responseBacklog = new ResponseBacklog(
-                listenerContext.unsentBytes(), listenerContext.memory().unsentRefusals());
+        this.unsent = unsent;
+        this.responseBacklog = new ResponseBacklog(unsent);
+        this.eventAdmission = new EventAdmission(channel, unsent);
+        channel.closeFuture().addListener(_ -> eventAdmission.release());
         this.chunkBudget = listenerContext.memory().chunks();
         this.calls = calls;
     }
@@ -151,20 +162,23 @@ final class Http2StreamWriter implements DirectConnection {
     @Override
     public void sendFrames(int stream, Frames messages, Runnable onWritten) {
         var context = requireContext();
-        add(() -> {
-            sentBytesCounter.accept(messages.contentBytes());
-            var data = data(messages);
-            Function<ByteBuf, ChannelFuture> writer = data.readableBytes() < LARGE_BATCH_BYTES
-                    ? part -> write(context, stream, part)
-                    : eventStreams.computeIfAbsent(stream, _ -> new EventStream(context, stream))::write;
-            int separatelyFramed = messages.messageCount() <= MAX_SEPARATELY_FRAMED ? messages.messageCount() - 1 : 0;
-            for (int i = 0; i < separatelyFramed; i++) {
-                int length = data.getInt(data.readerIndex() + 1);
-                var _ = writer.apply(data.readRetainedSlice(Frames.PREFIX_BYTES + length));
-            }
-            writer.apply(data).addListener(_ -> onWritten.run());
-            flushSoon(context);
-        });
+        add(() -> eventAdmission.submit(
+                messages.contentBytes(), () -> writeFrames(context, stream, messages, onWritten)));
+    }
+
+    private void writeFrames(ChannelHandlerContext context, int stream, Frames messages, Runnable onWritten) {
+        sentBytesCounter.accept(messages.contentBytes());
+        var data = data(messages);
+        Function<ByteBuf, ChannelFuture> writer = data.readableBytes() < LARGE_BATCH_BYTES
+                ? part -> write(context, stream, part)
+                : eventStreams.computeIfAbsent(stream, _ -> new EventStream(context, stream))::write;
+        int separatelyFramed = messages.messageCount() <= MAX_SEPARATELY_FRAMED ? messages.messageCount() - 1 : 0;
+        for (int i = 0; i < separatelyFramed; i++) {
+            int length = data.getInt(data.readerIndex() + 1);
+            var _ = writer.apply(data.readRetainedSlice(Frames.PREFIX_BYTES + length));
+        }
+        writer.apply(data).addListener(_ -> onWritten.run());
+        flushSoon(context);
     }
 
     /// Writes data and marks a frame boundary, so that later writes on the stream are not merged into its frames.
@@ -200,13 +214,14 @@ final class Http2StreamWriter implements DirectConnection {
             context.executor().execute(() -> {
                 flushScheduled = false;
                 connection.flush(context);
+                eventAdmission.onFlushed();
             });
         }
     }
 
     @Override
     public void runAfterWrites(Runnable task) {
-        add(task);
+        add(() -> eventAdmission.submit(0, task));
     }
 
     @Override
@@ -237,7 +252,7 @@ final class Http2StreamWriter implements DirectConnection {
         if (deltaBytes == 0) {
             return;
         }
-        responseBacklog.addUnsent(deltaBytes);
+        unsent.addResponseBytes(deltaBytes);
         var context = ctx;
         if (deltaBytes < 0 && context != null) {
             if (context.executor().inEventLoop()) {
@@ -262,7 +277,7 @@ final class Http2StreamWriter implements DirectConnection {
     /// connection's other calls slightly.
     private ChunkedResponses chunkedResponses() {
         if (chunkedResponses == null) {
-            chunkedResponses = new ChunkedResponses(this, connection, chunkBudget);
+            chunkedResponses = new ChunkedResponses(this, connection, chunkBudget, unsent);
             connection.encoder().flowController().listener(chunkedResponses::onWritabilityChanged);
         }
         return chunkedResponses;

@@ -1,6 +1,7 @@
 package dev.cetera.http2;
 
 import dev.cetera.http.ResponseParts;
+import dev.cetera.memory.UnsentAccount;
 import dev.cetera.net.TlsState;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.AbstractChannel;
@@ -54,12 +55,16 @@ final class HttpStreamChannel extends AbstractChannel {
     private final ChannelHandlerContext ctx;
     private final Http2ConnectionHandler connection;
     private final int id;
+    private final UnsentAccount unsent;
     private final ChannelConfig config = new DefaultChannelConfig(this);
     private final Queue<Object> inbound = new ArrayDeque<>();
     private boolean readPending;
     private boolean delivering;
     private boolean writing;
     private boolean open = true;
+
+    /// What `unsent` counts for the writes that wait for flow control.
+    private long heldBytes;
 
     /// Creates the channel of one stream.
     ///
@@ -69,11 +74,13 @@ final class HttpStreamChannel extends AbstractChannel {
             Http2ConnectionHandler connection,
             int id,
             SSLSession session,
+            UnsentAccount unsent,
             List<ChannelHandler> handlers) {
         super(ctx.channel());
         this.ctx = ctx;
         this.connection = connection;
         this.id = id;
+        this.unsent = unsent;
         TlsState.setSession(this, session);
         handlers.forEach(pipeline()::addLast);
     }
@@ -191,7 +198,7 @@ final class HttpStreamChannel extends AbstractChannel {
         while (!writing) {
             var message = buffer.current();
             if (message == null) {
-                return;
+                break;
             }
             var writeFuture = write0(message);
             if (writeFuture.isDone()) {
@@ -202,11 +209,19 @@ final class HttpStreamChannel extends AbstractChannel {
                     writing = false;
                     if (buffer == unsafe().outboundBuffer()) {
                         remove(buffer, writeFuture);
+                        countHeldBytes(buffer.totalPendingWriteBytes());
                         unsafe().flush();
                     }
                 });
             }
         }
+        countHeldBytes(buffer.totalPendingWriteBytes());
+    }
+
+    private void countHeldBytes(long pendingBytes) {
+        long bytes = open ? pendingBytes : 0;
+        unsent.addHeldBytes(bytes - heldBytes);
+        heldBytes = bytes;
     }
 
     private static void remove(ChannelOutboundBuffer buffer, ChannelFuture writeFuture) {
@@ -259,6 +274,7 @@ final class HttpStreamChannel extends AbstractChannel {
     @Override
     protected void doClose() {
         open = false;
+        countHeldBytes(0);
         inbound.forEach(ReferenceCountUtil::release);
         inbound.clear();
         var stream = connection.connection().stream(id);

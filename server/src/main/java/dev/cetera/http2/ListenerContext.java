@@ -2,6 +2,7 @@ package dev.cetera.http2;
 
 import dev.cetera.http.HttpRouter;
 import dev.cetera.memory.ClientMemory;
+import dev.cetera.memory.UnsentBudget;
 import dev.cetera.net.ConnectionGate;
 import dev.cetera.net.ConnectionLimit;
 import dev.cetera.net.ConnectionTimeouts;
@@ -9,7 +10,6 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.group.ChannelGroup;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// @param connectionLimit      bounds the number of connections
 /// @param handshakeExecutor runs the computations of TLS handshakes
 /// @param directServices     the services for calls that bypass grpc-java
-/// @param unsentBytes     response bytes that grpc-java buffers for its clients
+/// @param unsentBudget     bounds the responses that clients have not received
 /// @param memory     the budgets for requests and open streams
 public record ListenerContext(
         String endpoint,
@@ -40,5 +40,9 @@ public record ListenerContext(
         ConnectionLimit connectionLimit,
         Executor handshakeExecutor,
         DirectServices directServices,
-        AtomicLong unsentBytes,
-        ClientMemory memory) {}
+        UnsentBudget unsentBudget,
+        ClientMemory memory) {
+    public boolean isPeerPort() {
+        return endpoint.equals("peer");
+    }
+}

@@ -55,7 +55,7 @@ final class RequestAdmission {
     private static final long MAX_UNWRITTEN_BYTES = 16 << 20;
 
     /// What is added to the connection's window, and at most to a stream's. Netty refills the former as data arrives.
-    private static final int WIDE_WINDOW_BYTES = 8 << 20;
+    private static final int WIDE_WINDOW_BYTES = ClientMemory.CONNECTION_WINDOW_BYTES;
 
     /// What becomes of a DATA frame.
     enum Decision {
@@ -78,11 +78,13 @@ final class RequestAdmission {
     private final Http2StreamWriter.Calls callOwner;
     private final Receiver receiver;
     private final ClientMemory memory;
+    private final InitialWindow initialWindow;
     private final MemoryBudget.Account requestAccount;
     private final MemoryBudget.Account streamAccount;
     private final IntObjectMap<Call> calls = new IntObjectHashMap<>();
     private final SequencedSet<Integer> drainingStreams = new LinkedHashSet<>();
     private boolean flushScheduled;
+    private int waitingCalls;
 
     /// Null until a call has to wait.
     private MemoryBudget.@Nullable Account waitingAccount;
@@ -99,11 +101,13 @@ final class RequestAdmission {
         this.callOwner = callOwner;
         this.receiver = receiver;
         this.memory = memory;
+        this.initialWindow = new InitialWindow(ctx, connection, memory.wideWindows());
         this.requestAccount = memory.requests().open();
         this.streamAccount = memory.streams().open();
         ctx.channel().closeFuture().addListener(_ -> {
             requestAccount.close();
             streamAccount.close();
+            initialWindow.release();
         });
         widenWindow(Http2CodecUtil.CONNECTION_STREAM_ID, WIDE_WINDOW_BYTES);
     }
@@ -164,6 +168,10 @@ final class RequestAdmission {
             connection.decoder().flowController().incrementWindowSize(stream, (int)
                     Math.min(length, WIDE_WINDOW_BYTES));
         }
+    }
+
+    void onSettingsAcknowledged() throws Http2Exception {
+        initialWindow.onSettingsAcknowledged();
     }
 
     /// Records that grpc-java has been given the call.
@@ -349,9 +357,11 @@ final class RequestAdmission {
                 return heldFrames == null ? callReservation.growTo(neededBytes) : hold(heldFrames, data, endStream);
             }
             if (!callReservation.admit(neededBytes)) {
+                initialWindow.onWait();
                 var frames = new ArrayList<HeldFrame>();
                 if (waitingReservation().pin() && hold(frames, data, endStream)) {
                     heldFrames = frames;
+                    waitingCalls++;
                     callReservation.shrinkTo(0);
                     callReservation.await(neededBytes, ctx.executor(), this::onWaitEnded);
                     return true;
@@ -359,6 +369,8 @@ final class RequestAdmission {
                 if (!callReservation.growTo(neededBytes)) { // it cannot wait, so stalled calls give way at once
                     return false;
                 }
+            } else if (declaredBytes > ClientMemory.WINDOW_BYTES && waitingCalls == 0) {
+                initialWindow.onLargeRequest();
             }
             onAdmitted();
             return true;
@@ -384,6 +396,7 @@ final class RequestAdmission {
         }
 
         private void onWaitEnded(boolean admitted) {
+            waitingCalls--;
             var frames = heldFrames;
             if (frames == null) {
                 return; // the call has ended

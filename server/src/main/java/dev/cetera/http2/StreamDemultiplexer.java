@@ -3,9 +3,11 @@ package dev.cetera.http2;
 import dev.cetera.http.HttpPipeline;
 import dev.cetera.http2.RequestAdmission.Decision;
 import dev.cetera.memory.Reservation;
+import dev.cetera.memory.UnsentAccount;
 import dev.cetera.net.ConnectionDeadline;
 import dev.cetera.net.ConnectionLimit;
 import dev.cetera.net.ListenOptions.ServedProtocols;
+import dev.cetera.net.SendBufferMeter;
 import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.ClientConnection;
 import io.grpc.Attributes;
@@ -44,6 +46,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     private final ListenerContext listenerContext;
     private final @Nullable SSLSession session;
     private final Http2StreamWriter http2StreamWriter;
+    private final UnsentAccount unsent;
     private final Attributes attributes;
     private final IntObjectMap<HttpStreamChannel> httpStreams = new IntObjectHashMap<>();
     private final ConnectionDeadline settingsDeadline;
@@ -69,8 +72,9 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
             ServedProtocols protocols,
             long minPingNanos) {
         super(connection.decoder().frameListener());
-        this.http2StreamWriter = new Http2StreamWriter(connection, listenerContext, this);
-        this.attributes = attributes(channel, http2StreamWriter, session);
+        this.unsent = SendBufferMeter.install(channel, listenerContext.unsentBudget());
+        this.http2StreamWriter = new Http2StreamWriter(channel, connection, listenerContext, unsent, this);
+        this.attributes = attributes(channel, http2StreamWriter, unsent, session);
         this.connection = connection;
         this.listenerContext = listenerContext;
         this.protocols = protocols;
@@ -97,9 +101,11 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
         });
     }
 
-    private static Attributes attributes(Channel channel, ChunkedResponseSink sink, @Nullable SSLSession session) {
+    private static Attributes attributes(
+            Channel channel, ChunkedResponseSink sink, UnsentAccount unsent, @Nullable SSLSession session) {
         var attributes = Attributes.newBuilder()
                 .set(ChunkedResponseSink.KEY, sink)
+                .set(ChunkedResponseSink.UNSENT, unsent)
                 .set(ClientConnection.KEY, ClientConnection.of(channel.remoteAddress(), session))
                 .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, channel.localAddress())
                 .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, channel.remoteAddress());
@@ -126,6 +132,14 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
             throw Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, "too many SETTINGS changes");
         }
         super.onSettingsRead(ctx, settings);
+    }
+
+    @Override
+    public void onSettingsAckRead(ChannelHandlerContext ctx) throws Http2Exception {
+        if (admission != null) {
+            admission.onSettingsAcknowledged();
+        }
+        super.onSettingsAckRead(ctx);
     }
 
     @Override
@@ -167,7 +181,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
                     listenerContext.router(),
                     listenerContext.handlers().get(),
                     listenerContext.timeouts().requestMillis());
-            var httpStream = new HttpStreamChannel(ctx, connection, streamId, session, handlers);
+            var httpStream = new HttpStreamChannel(ctx, connection, streamId, session, unsent, handlers);
             httpStreams.put(streamId, httpStream);
             httpStream.begin(headers, endStream);
         }
@@ -285,7 +299,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     @Override
     public void cancelCall(ChannelHandlerContext ctx, int streamId) throws Http2Exception {
         if (directCalls != null && directCalls.endCall(streamId)) {
-            return; // grpc-java does not know the call, and would only count the reset against the client
+            return; // grpc-java does not know the call
         }
         super.onRstStreamRead(ctx, streamId, Http2Error.CANCEL.code());
     }

@@ -16,15 +16,19 @@ import io.netty.handler.codec.http2.Http2Stream;
 /// therefore creates the stream before resetting it. Confined to the connection's event loop.
 public final class StreamResetEncoder implements Http2LifecycleManager {
     private final Http2ConnectionHandler handler;
+    private final ResetLimit resetLimit;
 
-    private StreamResetEncoder(Http2ConnectionHandler handler) {
+    private StreamResetEncoder(Http2ConnectionHandler handler, ResetLimit resetLimit) {
         this.handler = handler;
+        this.resetLimit = resetLimit;
     }
 
-    /// Installs the encoder. Must be called after the handler is added to its pipeline, because the handler then
-    /// installs itself as the lifecycle manager.
+    /// Installs the encoder and a [ResetLimit]. Must be called after the handler is added to its pipeline, because
+    /// the handler then installs itself as the lifecycle manager.
     public static void install(Http2ConnectionHandler handler) {
-        handler.encoder().lifecycleManager(new StreamResetEncoder(handler));
+        var resetLimit = new ResetLimit(handler);
+        handler.decoder().frameListener(resetLimit);
+        handler.encoder().lifecycleManager(new StreamResetEncoder(handler, resetLimit));
     }
 
     @Override
@@ -42,7 +46,9 @@ public final class StreamResetEncoder implements Http2LifecycleManager {
                 connection.remote().maxActiveStreams(limit);
             }
         }
-        return handler.resetStream(ctx, streamId, errorCode, promise);
+        var future = handler.resetStream(ctx, streamId, errorCode, promise);
+        resetLimit.onResetSent(ctx, errorCode);
+        return future;
     }
 
     @Override
@@ -67,7 +73,7 @@ public final class StreamResetEncoder implements Http2LifecycleManager {
     }
 
     /// Ignores the error that Netty reports for each write still queued on a closed stream; the writers are
-    /// notified through their promises. grpc-java would count each as a stream reset, and close the connection
+    /// notified through their promises. [ResetLimit] would count each as a stream reset, and close the connection
     /// after a few thousand.
     @Override
     public void onError(ChannelHandlerContext ctx, boolean outbound, Throwable cause) {

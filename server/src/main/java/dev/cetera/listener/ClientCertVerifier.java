@@ -84,6 +84,8 @@ final class ClientCertVerifier extends ChannelInboundHandlerAdapter {
         }
         decided = true;
         TlsState.setSession(ctx.channel(), session);
+        var onClose = tls.onAdmitted(session);
+        var _ = ctx.channel().closeFuture().addListener(_ -> onClose.run());
         ctx.pipeline().addAfter(ctx.name(), null, handlerFactory.handler(session));
         for (var message = pendingMessages.poll(); message != null; message = pendingMessages.poll()) {
             ctx.fireChannelRead(message);

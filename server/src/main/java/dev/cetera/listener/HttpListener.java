@@ -10,6 +10,7 @@ import dev.cetera.net.ConnectionGate;
 import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.Connections;
 import dev.cetera.net.EventLoops;
+import dev.cetera.net.SendBufferMeter;
 import dev.cetera.net.SocketFiles;
 import dev.cetera.tls.ServerTls.Protocols;
 import io.netty.bootstrap.ServerBootstrap;
@@ -51,7 +52,7 @@ public final class HttpListener implements AutoCloseable {
                 eventLoops.limit(),
                 eventLoops.handshakeExecutor(),
                 DirectServices.NONE,
-                eventLoops.unsentBytes(),
+                eventLoops.unsentBudget(),
                 eventLoops.clientMemory());
         try {
             SocketFiles.prepare(socketAddress);
@@ -66,6 +67,7 @@ public final class HttpListener implements AutoCloseable {
                     @Override
                     protected void initChannel(Channel channel) {
                         connections.add(channel);
+                        var _ = SendBufferMeter.install(channel, context.unsentBudget());
                         channel.pipeline()
                                 .addLast(TlsDetector.of(
                                         address.security(), context, Protocols.HTTP_1, _ -> httpInitializer(context)));

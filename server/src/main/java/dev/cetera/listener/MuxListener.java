@@ -10,6 +10,7 @@ import dev.cetera.http2.ListenerContext;
 import dev.cetera.memory.ClientMemory;
 import dev.cetera.metrics.Counter;
 import dev.cetera.metrics.Metrics;
+import dev.cetera.net.AcceptPacer;
 import dev.cetera.net.BindFailure;
 import dev.cetera.net.ConnectionGate;
 import dev.cetera.net.ConnectionTimeouts;
@@ -53,6 +54,9 @@ public final class MuxListener implements AutoCloseable {
     /// error message.
     private static final int OVERSIZE_FACTOR = 4;
 
+    /// The time in which calls can still arrive from a client that has not read the GOAWAY frame.
+    private static final long GOAWAY_MILLIS = 250;
+
     /// The metadata limit per call. Netty fails a call that exceeds it, and closes the connection, with all calls
     /// that share it, at 25% more. The limit is therefore higher than what proxies forward by default.
     private static final int MAX_METADATA_BYTES = 64 * 1024;
@@ -61,12 +65,6 @@ public final class MuxListener implements AutoCloseable {
     private static final DecompressorRegistry DECOMPRESSORS = DecompressorRegistry.emptyInstance()
             .with(Codec.Identity.NONE, false)
             .with(new LazyGzip(), false);
-
-    /// The maximum number of RST_STREAM frames per window: 1,000 a second, which may arrive in one burst. More is
-    /// treated as a rapid reset attack, because starting and canceling a call costs the client nothing.
-    private static final int MAX_RESETS = 10_000;
-
-    private static final int RESET_WINDOW_SECONDS = 10;
 
     private static final int BACKLOG = 1024;
 
@@ -196,7 +194,7 @@ public final class MuxListener implements AutoCloseable {
                 eventLoops.limit(),
                 eventLoops.handshakeExecutor(),
                 new DirectServices(services, traffic.received()::add, traffic.sent()::add),
-                eventLoops.unsentBytes(),
+                eventLoops.unsentBudget(),
                 eventLoops.clientMemory());
         var tracerFactory = new ByteCountingTracerFactory(traffic);
         var sockets = bind(
@@ -239,7 +237,7 @@ public final class MuxListener implements AutoCloseable {
                 eventLoops.peerLimit(),
                 eventLoops.peerHandshakeExecutor(),
                 DirectServices.uncounted(services),
-                eventLoops.unsentBytes(),
+                eventLoops.unsentBudget(),
                 eventLoops.peerMemory());
         var sockets = bind(
                 addresses,
@@ -265,7 +263,9 @@ public final class MuxListener implements AutoCloseable {
                 .bossEventLoopGroup(eventLoops.acceptors())
                 .channelFactory(() -> {
                     var serverChannel = channelFactory.newChannel();
-                    serverChannel.pipeline().addLast(context.connectionLimit());
+                    serverChannel
+                            .pipeline()
+                            .addLast(context.connectionLimit(), new AcceptPacer(context.connectionLimit()));
                     return serverChannel;
                 })
                 .withOption(ChannelOption.SO_BACKLOG, BACKLOG)
@@ -275,7 +275,6 @@ public final class MuxListener implements AutoCloseable {
                 .maxInboundMessageSize((int) Math.min(Integer.MAX_VALUE, (long) OVERSIZE_FACTOR * maxMessageBytes))
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)
                 .decompressorRegistry(DECOMPRESSORS)
-                .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
                 .handshakeTimeout(1, TimeUnit.DAYS) // ProtocolDetector has its own, started when the gate opens
                 .fallbackHandlerRegistry(services);
         if (address.socket() instanceof InetSocketAddress) {
@@ -365,6 +364,9 @@ public final class MuxListener implements AutoCloseable {
         httpConnections.forEach(GracefulCloseHandler::closeWhenIdle);
         var httpClosed = httpConnections.newCloseFuture();
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(graceMillis);
+        var grpcClosed = grpcConnections.newCloseFuture();
+        var _ = grpcClosed.await(Math.min(GOAWAY_MILLIS, graceMillis));
+        boolean hadCalls = callsInFlight.getAsLong() > 0;
         for (var server : servers) {
             while (callsInFlight.getAsLong() > 0
                     && System.nanoTime() < deadline
@@ -372,6 +374,7 @@ public final class MuxListener implements AutoCloseable {
         }
         while (callsInFlight.getAsLong() > 0 && System.nanoTime() < deadline && !httpClosed.await(POLL_MILLIS)) {}
         var _ = httpClosed.await(RESPONSE_FLUSH_MILLIS);
+        var _ = grpcClosed.await(hadCalls ? RESPONSE_FLUSH_MILLIS : 0);
         close();
     }
 

@@ -7,6 +7,7 @@ import dev.cetera.http2.StreamDemultiplexer;
 import dev.cetera.http2.StreamResetEncoder;
 import dev.cetera.net.ConnectionDeadline;
 import dev.cetera.net.ListenOptions.ServedProtocols;
+import dev.cetera.net.SendBufferMeter;
 import dev.cetera.tls.ServerTls.Protocols;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
@@ -151,6 +152,9 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         if (protocols == ServedProtocols.GRPC) {
             var _ = ctx.close();
             return;
+        }
+        if (!context.isPeerPort()) { // clients must not cause the eviction of a raft stream
+            var _ = SendBufferMeter.install(ctx.channel(), context.unsentBudget());
         }
         context.httpConnections().add(ctx.channel());
         grpcHandler.notifyUnused(); // otherwise gRPC would close it on shutdown, possibly mid-response

@@ -8,6 +8,7 @@ import dev.cetera.net.ConnectionLimit;
 import dev.cetera.net.Connections;
 import dev.cetera.net.ListenerSecurity;
 import dev.cetera.tls.HandshakeErrors;
+import dev.cetera.tls.RejectedCertificate;
 import dev.cetera.tls.ServerNames;
 import dev.cetera.tls.ServerTls;
 import dev.cetera.tls.ServerTls.Protocols;
@@ -129,6 +130,9 @@ final class TlsDetector extends ByteToMessageDecoder {
                         .with("remote-addr", remoteAddress)
                         .with("server-name", serverName)
                         .with("error", HandshakeErrors.of(cause)));
+        RejectedCertificate.of(cause, session)
+                .ifPresent(certificate ->
+                        LOG.warning("the rejected certificate of " + remoteAddress + " has the " + certificate));
         var _ = channel.close();
     }
 

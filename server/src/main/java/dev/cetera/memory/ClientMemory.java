@@ -5,6 +5,7 @@ import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.heap.HeapPool;
 import dev.cetera.heap.HeapShare;
 import io.netty.util.internal.PlatformDependent;
+import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 
 /// The memory budgets that all calls on one kind of port share. Long-lived calls have their own budget, because they
@@ -15,18 +16,29 @@ import java.util.function.LongSupplier;
 /// @param chunks for chunks of streamed responses that are oversized because of a single large key-value
 /// @param waiting for what has arrived of the requests that wait for `requests`
 /// @param unsentRefusals counts the calls that are refused because of [#UNSENT_BYTES]
+/// @param wideWindows one permit for each connection that may send large requests before their admission. Their data
+///     in flight fits in a quarter of `waiting`
 public record ClientMemory(
         MemoryBudget requests,
         MemoryBudget streams,
         MemoryBudget chunks,
         MemoryBudget waiting,
-        RefusalLog unsentRefusals) {
-    /// The small responses that all connections may leave unread before their calls are delayed. They are in Netty's
-    /// direct memory, whose limit is the maximum heap by default, and which a container must hold beside the heap.
-    public static final long UNSENT_BYTES = Math.max(4 << 20, PlatformDependent.maxDirectMemory() / 8);
+        RefusalLog unsentRefusals,
+        Semaphore wideWindows) {
+    /// The limit of a member's [UnsentBudget]. Most of it is outside the heap, where a container must hold it too. It
+    /// follows the limit of direct memory, which is the maximum heap by default.
+    public static final long UNSENT_BYTES = Math.max(
+            Math.clamp(PlatformDependent.maxDirectMemory() / 8, 4 << 20, 32 << 20),
+            PlatformDependent.maxDirectMemory() / 16);
+
+    /// The same for a proxy, whose responses cannot wait because they have already arrived.
+    public static final long PROXY_UNSENT_BYTES = Math.max(4 << 20, PlatformDependent.maxDirectMemory() / 16 * 3);
 
     /// What a client may send of a request before it is admitted: the initial HTTP/2 window, or one read of a socket.
     public static final int WINDOW_BYTES = 65_535;
+
+    /// What a connection may have in flight.
+    public static final int CONNECTION_WINDOW_BYTES = 8 << 20;
 
     /// The estimated heap overhead of a short call, excluding its metadata and messages.
     public static final long CALL_BYTES = 2 << 10;
@@ -80,12 +92,15 @@ public record ClientMemory(
             HeapShare waiting,
             LongSupplier nanoClock) {
         var requestRefusals = new RefusalLog("requests in progress", "send fewer at once", nanoClock);
+        var waitingBudget = budget(waiting, "requests that wait for memory", "send fewer at once", nanoClock);
         return new ClientMemory(
                 new MemoryBudget(requests, payloadBytes, nanoClock, requestRefusals),
                 budget(streams, "open streams", "open fewer", nanoClock),
                 budget(chunks, "unsent large values", "read fewer at once", nanoClock),
-                budget(waiting, "requests that wait for memory", "send fewer at once", nanoClock),
-                new RefusalLog("unread responses", "find the clients that do not read", nanoClock));
+                waitingBudget,
+                new RefusalLog("unread responses", "find the clients that do not read", nanoClock),
+                new Semaphore(
+                        Math.clamp(waitingBudget.limitBytes() / 4 / CONNECTION_WINDOW_BYTES, 0, Integer.MAX_VALUE)));
     }
 
     private static MemoryBudget budget(HeapShare share, String subject, String remedy, LongSupplier nanoClock) {

@@ -1,6 +1,7 @@
 package dev.cetera.memory;
 
 import dev.cetera.logs.Log;
+import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -28,12 +29,25 @@ public final class RefusalLog {
 
     public void recordRefusal(long usedBytes, long limitBytes) {
         long total = count.incrementAndGet();
-        long now = nanoClock.getAsLong();
-        long lineNanos = nextLineNanos.get();
-        if (now - lineNanos >= 0 && nextLineNanos.compareAndSet(lineNanos, now + INTERVAL_NANOS)) {
+        if (tryStartLine()) {
             LOG.warning("refused a request for lack of memory: " + subject + " use " + usedBytes + " of " + limitBytes
                     + " bytes (" + total + " refused since the start); " + remedy + ", or raise -Xmx");
         }
+    }
+
+    /// Records a refusal that a larger heap would not prevent, because the disk of `directory` is full.
+    public void recordDiskFull(Path directory) {
+        long total = count.incrementAndGet();
+        if (tryStartLine()) {
+            LOG.warning("refused a request because " + directory + " is out of disk space (" + total
+                    + " refused since the start); free space on that disk");
+        }
+    }
+
+    private boolean tryStartLine() {
+        long now = nanoClock.getAsLong();
+        long lineNanos = nextLineNanos.get();
+        return now - lineNanos >= 0 && nextLineNanos.compareAndSet(lineNanos, now + INTERVAL_NANOS);
     }
 
     public long count() {

@@ -2,6 +2,7 @@ package dev.cetera.memory;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayDeque;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -84,7 +85,7 @@ final class WaitQueue {
         }
     }
 
-    private static void execute(ScheduledExecutorService loop, Runnable task) {
+    static void execute(Executor loop, Runnable task) {
         try {
             loop.execute(task);
         } catch (RejectedExecutionException _) {

@@ -2,9 +2,12 @@ package dev.cetera.metrics;
 
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
-/// The metrics of a member's file systems and certificate files, which are read at each scrape. Thread-safe.
+/// The metrics of a member's file systems and certificates, which are read at each scrape. Thread-safe.
 public final class FileMetrics {
     private final Registry registry;
 
@@ -30,5 +33,26 @@ public final class FileMetrics {
                         "file",
                         file)
                 .bind(() -> expiry.get().getEpochSecond());
+    }
+
+    /// The period in which a certificate is valid, in Unix seconds.
+    public record Validity(long notBefore, long notAfter) {}
+
+    public void bindClientCertificates(Supplier<Map<String, Validity>> byName) {
+        registry.collectedGauge(
+                "cetera_client_certificate_expiry_timestamp_seconds",
+                "Unix time at which the first recently seen client certificate of this name expires.",
+                () -> samples(byName.get(), Validity::notAfter));
+        registry.collectedGauge(
+                "cetera_client_certificate_lifetime_seconds",
+                "Length of the validity period of that certificate.",
+                () -> samples(byName.get(), validity -> validity.notAfter - validity.notBefore));
+    }
+
+    private static List<Registry.Sample> samples(Map<String, Validity> byName, ToLongFunction<Validity> value) {
+        return byName.entrySet().stream()
+                .map(entry -> new Registry.Sample(
+                        (double) value.applyAsLong(entry.getValue()), List.of("name", entry.getKey())))
+                .toList();
     }
 }

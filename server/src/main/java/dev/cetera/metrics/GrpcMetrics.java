@@ -144,9 +144,13 @@ public final class GrpcMetrics {
         return counters;
     }
 
-    /// Returns the number of unary requests so far.
-    public long unaryRequests() {
-        return unaryClients.values().stream().mapToLong(Counter::value).sum();
+    /// Returns the number of request messages so far, including those of streams.
+    public synchronized long requests() {
+        long sum = 0;
+        for (var method : methods.values()) {
+            sum += method.received.value();
+        }
+        return sum;
     }
 
     /// Counts a request by the API version that its client reports, which is null if it reports none.

@@ -16,6 +16,7 @@ public final class Metrics {
     public final PeerMetrics peers = new PeerMetrics(registry, v2.appends);
     public final LearnerMetrics learners = new LearnerMetrics(registry);
     public final CatchUpMetrics catchUp = new CatchUpMetrics(registry);
+    public final FailoverMetrics failover = new FailoverMetrics(registry);
     public final MemoryMetrics memory = new MemoryMetrics(registry);
     public final ProbeMetrics probes = new ProbeMetrics(registry);
     public final RequestMetrics requests = new RequestMetrics(registry);

@@ -161,6 +161,12 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
             resume();
         }
 
+        synchronized void resumeUnlessPaused(Channel serverChannel) {
+            if (!paused.containsKey(serverChannel)) {
+                serverChannel.config().setAutoRead(true);
+            }
+        }
+
         private synchronized void resume() {
             for (var iterator = paused.entrySet().iterator(); iterator.hasNext(); ) {
                 var entry = iterator.next();
@@ -267,6 +273,11 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
                     + " connections are open, which is the maximum; raise the open-file limit or -Xmx");
         }
         var _ = connection.closeFuture().addListener(_ -> counter.unregister(connection));
+    }
+
+    /// Makes a listening channel accept connections again, unless this limit has paused it.
+    void resumeUnlessReached(Channel serverChannel) {
+        counter.resumeUnlessPaused(serverChannel);
     }
 
     /// Counts the memory for TLS until the connection closes.

@@ -4,6 +4,7 @@ import dev.cetera.heap.HeapPlan;
 import dev.cetera.heap.HeapPool;
 import dev.cetera.loop.BatchScope;
 import dev.cetera.memory.ClientMemory;
+import dev.cetera.memory.UnsentBudget;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.DefaultSelectStrategyFactory;
@@ -39,7 +40,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 
@@ -63,7 +63,7 @@ public final class EventLoops implements AutoCloseable {
     private final ThreadPoolExecutor peerHandshakeExecutor;
     private final ConnectionLimit limit;
     private final ConnectionLimit peerLimit;
-    private final AtomicLong unsentBytes = new AtomicLong();
+    private final UnsentBudget unsentBudget;
     private final ClientMemory clientMemory = ClientMemory.ofHeap();
     private final ClientMemory peerMemory = ClientMemory.forPeers();
     private final HeapPool heapPool;
@@ -78,7 +78,8 @@ public final class EventLoops implements AutoCloseable {
             Class<? extends Channel> outgoingUnixChannelType,
             int threads,
             ConnectionLimit limit,
-            HeapPool heapPool) {
+            HeapPool heapPool,
+            long unsentBytes) {
         this.acceptors = new ClosingEventLoopGroup(1, new DefaultThreadFactory("accept", true), ioHandlerFactory);
         this.clientLoops = newLoopGroup("client", threads, ioHandlerFactory);
         this.peerLoops = newLoopGroup("member", 1, ioHandlerFactory);
@@ -91,6 +92,11 @@ public final class EventLoops implements AutoCloseable {
         this.limit = limit;
         this.peerLimit = limit.forPeers();
         this.heapPool = heapPool;
+        this.unsentBudget = new UnsentBudget(
+                unsentBytes,
+                HeapPlan.CURRENT.newShare(HeapPlan.Budget.WAITING_REQUESTS),
+                clientMemory.unsentRefusals());
+        unsentBudget.attach(heapPool);
         limit.attach(heapPool);
         clientMemory.attach(heapPool);
         peerMemory.attach(heapPool);
@@ -124,26 +130,30 @@ public final class EventLoops implements AutoCloseable {
 
     /// As [#create()], for a proxy that opens one outgoing connection for each one that it accepts.
     public static EventLoops forProxy() {
-        return create(ConnectionLimit.ofProcess(2), HeapPlan.CURRENT.newProxyPool(), processors());
+        return create(
+                ConnectionLimit.ofProcess(2),
+                HeapPlan.CURRENT.newProxyPool(),
+                ClientMemory.PROXY_UNSENT_BYTES,
+                processors());
     }
 
     /// As [#create()], with one client loop, and with the names of Unix sockets relative to a directory.
     public static EventLoops withSocketDirectory(Path socketDirectory) {
-        var loops = create(ConnectionLimit.ofProcess(), HeapPlan.CURRENT.newPool(), 1);
+        var loops = create(ConnectionLimit.ofProcess(), HeapPlan.CURRENT.newPool(), ClientMemory.UNSENT_BYTES, 1);
         loops.socketDirectory = socketDirectory;
         return loops;
     }
 
     /// As [#create()], with the given connection limit.
     static EventLoops create(ConnectionLimit limit) {
-        return create(limit, HeapPlan.CURRENT.newPool(), processors());
+        return create(limit, HeapPlan.CURRENT.newPool(), ClientMemory.UNSENT_BYTES, processors());
     }
 
     private static int processors() {
         return Runtime.getRuntime().availableProcessors();
     }
 
-    private static EventLoops create(ConnectionLimit limit, HeapPool pool, int threads) {
+    private static EventLoops create(ConnectionLimit limit, HeapPool pool, long unsentBytes, int threads) {
         return Epoll.isAvailable()
                 ? new EventLoops(
                         EpollIoHandler.newFactory(MAX_EVENTS, DefaultSelectStrategyFactory.INSTANCE),
@@ -153,7 +163,8 @@ public final class EventLoops implements AutoCloseable {
                         EpollDomainSocketChannel.class,
                         threads,
                         limit,
-                        pool)
+                        pool,
+                        unsentBytes)
                 : new EventLoops(
                         NioIoHandler.newFactory(),
                         NioServerSocketChannel.class,
@@ -162,7 +173,8 @@ public final class EventLoops implements AutoCloseable {
                         NioDomainSocketChannel.class,
                         threads,
                         limit,
-                        pool);
+                        pool,
+                        unsentBytes);
     }
 
     public EventLoopGroup acceptors() {
@@ -250,9 +262,9 @@ public final class EventLoops implements AutoCloseable {
         return peerLimit;
     }
 
-    /// Returns the number of response bytes that gRPC has buffered, across all ports.
-    public AtomicLong unsentBytes() {
-        return unsentBytes;
+    /// Returns the budget for unsent responses, which all ports share.
+    public UnsentBudget unsentBudget() {
+        return unsentBudget;
     }
 
     /// Returns the pool from which the connections and calls borrow. A member adds its other pooled budgets.

@@ -71,6 +71,11 @@ public interface Node extends PeerRequestHandler {
     /// permissions, so a service must call this before it serves a client.
     Node asCaller(Caller caller);
 
+    /// Like [#asCaller(Caller)], for one call. Its scans take turns with those of other connections, and end with it.
+    default Node asCaller(Caller caller, CallOrigin origin) {
+        return asCaller(caller);
+    }
+
     /// Returns whether authentication is enabled.
     boolean isAuthEnabled();
 
@@ -116,6 +121,8 @@ public interface Node extends PeerRequestHandler {
     /// Returns whether this member knows a leader.
     boolean hasLeader();
 
+    Availability availability();
+
     /// Registers a listener that runs once, after a prolonged period without a known leader. It must not block.
     void addNoLeaderListener(Runnable listener);
 
@@ -159,6 +166,11 @@ public interface Node extends PeerRequestHandler {
     /// Returns how this member's state differs from that of the majority, or null if no difference has been found. A
     /// member that differs must not serve clients.
     default @Nullable String divergence() {
+        return null;
+    }
+
+    /// Returns a description if this member refuses writes for lack of disk space, and otherwise null.
+    default @Nullable String diskError() {
         return null;
     }
 

@@ -42,7 +42,7 @@ public interface PeerRequestHandler {
     /// @param callback receives the remaining TTL in seconds, or 0 if the lease does not exist; fails with
     ///     `NOT_LEADER` if another member is the primary, or with `TIMED_OUT` if this member cannot determine that
     ///     in time
-    void renewAsPrimary(long leaseId, Callback<Long> callback);
+    void renewAsPrimary(long leaseId, ForwarderTerm forwarder, Callback<Long> callback);
 
     /// Reports this member's local view of a lease, whether or not it is the primary. The TTL is -1 if the lease
     /// does not exist.

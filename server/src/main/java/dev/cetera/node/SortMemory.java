@@ -6,6 +6,7 @@ import dev.cetera.apply.ResponseMemoryBudget;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.memory.RefusalLog;
 import java.util.ArrayDeque;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /// Grants memory to sorted ranges, in the order of their arrival. A sort takes further scans if it gets less than it
@@ -19,7 +20,7 @@ public final class SortMemory {
 
     /// The memory of one sort.
     ///
-    /// @param release must be run once, when the memory is no longer used
+    /// @param release must be run when the memory is no longer used; idempotent
     public record Grant(long bytes, Runnable release) {}
 
     private record Waiter(long requestedBytes, long deadlineNanos, Callback<Grant> callback) {}
@@ -82,9 +83,12 @@ public final class SortMemory {
         if (!budget.tryReserve(bytes)) {
             return null;
         }
+        var released = new AtomicBoolean();
         return new Grant(bytes, () -> {
-            budget.release(bytes);
-            completeWaiters();
+            if (!released.getAndSet(true)) {
+                budget.release(bytes);
+                completeWaiters();
+            }
         });
     }
 

@@ -1,5 +1,6 @@
 package dev.cetera.rpc;
 
+import dev.cetera.memory.UnsentAccount;
 import io.grpc.Attributes;
 import io.grpc.ServerCall;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +16,9 @@ public interface ChunkedResponseSink {
 
     /// The call attribute that holds the stream ID, for a call that may reach its service after it has started.
     Attributes.Key<Integer> STREAM_ID = Attributes.Key.create("cetera-stream");
+
+    /// The call attribute that holds the account of the client's connection. The member's own calls have none.
+    Attributes.Key<UnsentAccount> UNSENT = Attributes.Key.create("cetera-unsent");
 
     /// Produces one message in chunks.
     interface Source {
@@ -64,9 +68,7 @@ public interface ChunkedResponseSink {
     /// These bytes delay the calls passed to [#startWhenWritable].
     void adjustUnsentBytes(int deltaBytes);
 
-    /// Returns whether so many response bytes are unsent that reads must be refused. [#startWhenWritable] alone does
-    /// not
-    /// bound them, because any number of linearizable reads can start before the first one completes.
+    /// Returns whether so many response bytes are unsent that a response which cannot wait must be dropped.
     default boolean isOverloaded() {
         return false;
     }

@@ -1,7 +1,9 @@
 package dev.cetera.rpc;
 
+import dev.cetera.node.CallOrigin;
 import dev.cetera.tls.CommonName;
 import io.grpc.Attributes;
+import io.grpc.ServerCall;
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -35,6 +37,11 @@ public record ClientConnection(String host, String address, String certificateNa
     public static ClientConnection of(Attributes attributes) {
         var connection = attributes.get(KEY);
         return connection == null ? UNKNOWN : connection;
+    }
+
+    /// Returns the origin of the reads that a call starts.
+    public static CallOrigin origin(ServerCall<?, ?> call) {
+        return new CallOrigin(of(call.getAttributes()), call::isCancelled);
     }
 
     /// Returns the common name of the client's leaf certificate, ignoring its issuers, or an empty string.

@@ -23,8 +23,16 @@ public final class MetadataKeys {
 
     public static final Metadata.Key<String> TRACE_STATE = key("tracestate");
 
-    public static final List<Metadata.Key<String>> ALL =
-            List.of(HAS_LEADER, CLIENT_VERSION, TOKEN, AUTHORIZATION, GATEWAY, TRACE_PARENT, TRACE_STATE);
+    public static final Metadata.Key<String> USER_AGENT = key("user-agent");
+
+    /// Set by a client that repeats its call at another member if this one redirects it.
+    public static final Metadata.Key<String> FAILOVER = key("cetera-failover");
+
+    /// The keys that describe the client's library, and not its request.
+    public static final List<Metadata.Key<String>> LIBRARY = List.of(CLIENT_VERSION, USER_AGENT, FAILOVER);
+
+    public static final List<Metadata.Key<String>> ALL = List.of(
+            HAS_LEADER, CLIENT_VERSION, TOKEN, AUTHORIZATION, GATEWAY, TRACE_PARENT, TRACE_STATE, USER_AGENT, FAILOVER);
 
     private MetadataKeys() {}
 

@@ -15,6 +15,7 @@ import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 
@@ -112,7 +113,12 @@ public final class RequestParser {
             if (size > maxBytes) {
                 return tooLarge(size, maxBytes);
             }
-            return in instanceof ByteArrayMessage byteArrayMessage ? byteArrayMessage.bytes() : in.readNBytes(size);
+            if (in instanceof ByteArrayMessage byteArrayMessage) {
+                return byteArrayMessage.bytes();
+            }
+            var bytes = new byte[size]; // readNBytes(size) would copy a large message twice
+            new DataInputStream(in).readFully(bytes);
+            return bytes;
         } catch (IOException e) {
             throw Status.INTERNAL.withDescription("grpc: " + e.getMessage()).asException();
         }

@@ -86,7 +86,12 @@ final class CaTrustManager extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        checkClient(List.of(chain));
+        try {
+            checkClient(List.of(chain));
+        } catch (CertificateException e) {
+            RejectedCertificate.attach(e, chain[0]);
+            throw e;
+        }
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.cetera.tls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 
 /// Maps the cipher suite names that etcd accepts to the JDK's. Stateless.
 final class GoCiphers {
@@ -43,7 +44,10 @@ final class GoCiphers {
         for (var name : configuredSuites) {
             if (!KNOWN_SUITES.contains(name.replace("CHACHA20_POLY1305_SHA256", "CHACHA20_POLY1305"))
                     && !TLS_13.contains(name)) {
-                throw new TlsException("unexpected TLS cipher suite " + quoted(name));
+                var names = new TreeSet<>(KNOWN_SUITES);
+                names.addAll(TLS_13);
+                throw new TlsException("unexpected TLS cipher suite " + quoted(name) + ", expected one of: "
+                        + String.join(", ", names));
             }
         }
     }

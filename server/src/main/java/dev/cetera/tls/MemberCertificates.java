@@ -43,15 +43,22 @@ public final class MemberCertificates {
 
     /// Loads the file.
     ///
+    /// @param droppedFile stores the IDs of the CAs that were dropped
     /// @param hosts the hosts that the certificates are valid for, in addition to loopback
-    public MemberCertificates(Path file, String name, List<String> hosts, Duration lifetime, InstantSource clock)
+    public MemberCertificates(
+            Path file, Path droppedFile, String name, List<String> hosts, Duration lifetime, InstantSource clock)
             throws TlsException {
         this.file = file;
         this.name = name;
         this.hosts = List.copyOf(hosts);
         this.lifetime = lifetime;
         this.clock = clock;
-        caFile = PemFiles.reloading(List.of(file.toString()), () -> load(file, clock.instant()));
+        var history = new CaHistory(droppedFile);
+        caFile = PemFiles.reloading(List.of(file.toString()), () -> {
+            var ca = load(file, clock.instant());
+            history.advance(file, ca);
+            return ca;
+        });
         try {
             var _ = currentCertificate(Port.PEER);
         } catch (IllegalArgumentException e) {

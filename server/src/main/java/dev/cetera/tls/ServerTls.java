@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -23,6 +24,7 @@ import javax.net.ssl.SSLSession;
 /// accepted. Thread-safe.
 public final class ServerTls {
     private final Rules rules;
+    private final Function<X509Certificate, Runnable> observer;
 
     /// The material for the next connection.
     private final Supplier<Material> materialSupplier;
@@ -49,6 +51,11 @@ public final class ServerTls {
             ClientAuth auth) {}
 
     ServerTls(Supplier<Material> materialSupplier, Rules rules) {
+        this(materialSupplier, rules, _ -> () -> {});
+    }
+
+    private ServerTls(Supplier<Material> materialSupplier, Rules rules, Function<X509Certificate, Runnable> observer) {
+        this.observer = observer;
         this.materialSupplier = materialSupplier;
         this.rules = rules;
     }
@@ -62,7 +69,18 @@ public final class ServerTls {
     /// Returns a variant that uses `override`'s certificate requirements for new connections while `condition` holds.
     public ServerTls withOverride(BooleanSupplier condition, ServerTls override) {
         return new ServerTls(
-                () -> (condition.getAsBoolean() ? override.materialSupplier : materialSupplier).get(), rules);
+                () -> (condition.getAsBoolean() ? override.materialSupplier : materialSupplier).get(), rules, observer);
+    }
+
+    /// Returns a variant that passes each admitted certificate to `newObserver`; see [#onAdmitted].
+    public ServerTls withObserver(Function<X509Certificate, Runnable> newObserver) {
+        return new ServerTls(materialSupplier, rules, newObserver);
+    }
+
+    /// Reports an admitted connection, and returns the action to run when it closes.
+    public Runnable onAdmitted(SSLSession session) {
+        var chain = peerCertificates(session);
+        return chain.isEmpty() ? () -> {} : observer.apply(chain.getFirst());
     }
 
     private static Material read(Config.Tls tlsConfig, TlsPolicy policy, Rules rules) throws TlsException {

@@ -23,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +60,7 @@ public final class TokenOptions {
                         new SecureRandom());
             case "jwt" -> jwtProvider(options);
             case "" -> TokenProvider.none();
-            default -> throw invalid("unknown token type " + kind);
+            default -> throw invalid("unknown token type " + kind + ", expected simple or jwt");
         };
     }
 
@@ -87,7 +88,8 @@ public final class TokenOptions {
     private static TokenProvider jwtProvider(Map<String, String> options) throws IOException {
         for (var name : options.keySet()) {
             if (!KNOWN_OPTIONS.contains(name)) {
-                throw invalid("unknown option " + name);
+                throw invalid("unknown option " + name + ", expected one of: "
+                        + String.join(", ", new TreeSet<>(KNOWN_OPTIONS)));
             }
         }
         var method = JWSAlgorithm.parse(required(options, "sign-method"));

@@ -81,7 +81,7 @@ public final class Workload implements AutoCloseable {
 
     /// Runs one cycle.
     ///
-    /// @param proceed polled before each burst; once it returns false, the cycle ends at once
+    /// @param proceed polled before each burst, and may block; once it returns false, the cycle ends at once
     /// @throws IOException if a connection fails, or many calls do
     public void cycle(BooleanSupplier proceed) throws IOException, InterruptedException {
         var connection = connections.get(cycles++ % connections.size());

@@ -96,8 +96,9 @@ final class CommandLineTest {
                         + "-snapshot-count: value out of range",
                 "--grpc-keepalive-interval=5 | invalid value \"5\" for flag -grpc-keepalive-interval: parse error",
                 "--debug=x | invalid boolean value \"x\" for -debug: parse error",
-                "--initial-cluster-state=foo | invalid value \"foo\" for flag -initial-cluster-state: invalid value",
-                "--proxy=foo | invalid value \"foo\" for flag -proxy: invalid value",
+                "--initial-cluster-state=foo | invalid value \"foo\" for flag -initial-cluster-state: invalid value"
+                        + ", expected one of: new, existing",
+                "--proxy=foo | invalid value \"foo\" for flag -proxy: invalid value, expected one of: off, readonly, on",
                 "--listen-client-urls=foo | invalid value \"foo\" for flag -listen-client-urls: "
                         + "URL scheme must be http, https, unix, or unixs: foo",
                 "--listen-client-urls=http://127.0.0.1 | invalid value \"http://127.0.0.1\" for flag "
@@ -126,7 +127,7 @@ final class CommandLineTest {
                 "--heartbeat-interval=500 | --election-timeout[1000ms] should be at least as 5 times as "
                         + "--heartbeat-interval[500ms]",
                 "--election-timeout=60000 | --election-timeout[60000ms] is too long, and should be set less than 50000ms",
-                "--auto-compaction-mode=foo | unknown auto-compaction-mode \"foo\""
+                "--auto-compaction-mode=foo | unknown auto-compaction-mode \"foo\", expected periodic or revision"
             })
     void failedValidationGetsEtcdErrorText(String argument, String message) {
         assertThat(read(argument))

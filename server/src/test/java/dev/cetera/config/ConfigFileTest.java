@@ -260,10 +260,12 @@ final class ConfigFileTest {
                         + "https, unix, or unixs: foo | 1",
                 "advertise-client-urls: foo | embed | unexpected error setting up advertise-peer-urls: URL scheme must "
                         + "be http, https, unix, or unixs: foo | 1",
-                "proxy: foo | etcdmain | unexpected error setting up proxyFlag: invalid value | 2",
-                "proxy: off | etcdmain | unexpected error setting up proxyFlag: invalid value | 2",
+                "proxy: foo | etcdmain | unexpected error setting up proxyFlag: invalid value"
+                        + ", expected one of: off, readonly, on | 2",
+                "proxy: off | etcdmain | unexpected error setting up proxyFlag: invalid value"
+                        + ", expected one of: off, readonly, on | 2",
                 "discovery-fallback: foo | etcdmain | unexpected error setting up discovery-fallback flag: invalid "
-                        + "value | 2",
+                        + "value, expected one of: proxy, exit | 2",
                 "log-output: foo | embed | unknown log-output \"foo\" (only supports \"default\", \"stdout\", "
                         + "\"stderr\") | 2",
                 "auto-compaction-retention: \"-1h\" | etcdmain | --auto-compaction-retention=-1h is negative, "
@@ -282,8 +284,8 @@ final class ConfigFileTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "initial-cluster-state: foo | unexpected clusterState \"foo\"",
-                "auto-compaction-mode: foo | unknown auto-compaction-mode \"foo\"",
+                "initial-cluster-state: foo | unexpected clusterState \"foo\", expected new or existing",
+                "auto-compaction-mode: foo | unknown auto-compaction-mode \"foo\", expected periodic or revision",
                 "discovery-srv: x\\ninitial-cluster: a=http://b:1 | multiple discovery or bootstrap flags are set. "
                         + "Choose one of \"initial-cluster\", \"discovery\" or \"discovery-srv\"",
                 "listen-peer-urls: http://a:1 | expected IP in URL for binding (http://a:1)",

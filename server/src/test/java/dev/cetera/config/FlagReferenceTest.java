@@ -32,6 +32,9 @@ final class FlagReferenceTest {
 
                 The flags of `bin/cetera`. [Configuration](configuration.md) covers their syntax and precedence, and the
                 configuration file. Durations use Go's syntax, such as `500ms` or `1h30m`.
+
+                No etcd release accepts the flags and feature gates marked "Cetera only". Remove them before you
+                [go back to etcd](upgrading.md#roll-back).
                 """);
         var hidden = ServerFlags.GROUPS.getOrDefault("", List.of());
         out.append("\n## General\n");
@@ -55,7 +58,9 @@ final class FlagReferenceTest {
         out.append("\n| Gate | Default | Description |\n|---|---|---|\n");
         for (var gate : FeatureGate.values()) {
             var ignoredNote = gate.support == FlagSpec.Support.IGNORED ? " Has no effect in this version." : "";
-            out.append("| `" + gate.gateName + "` | `" + gate.beta + "` | " + gate.help + ignoredNote + " |\n");
+            out.append("| `" + gate.gateName + "` | `" + gate.beta + "` | " + gate.help
+                    + (gate == FeatureGate.DIVERGENCE_CHECK || gate == FeatureGate.FAST_FAILOVER ? " Cetera only." : "")
+                    + ignoredNote + " |\n");
         }
         out.append("\n## Obsolete\n\nThese flags of old etcd releases are ignored with a warning:\n\n");
         hidden.stream()

@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -107,7 +108,7 @@ class WarmUpTest {
         assertThat(log.lines).containsOnlyOnce("ready to serve client requests");
         assertThat(isLogged(scratch.toString())).isFalse();
         assertThat(isLogged("compact")).isFalse();
-        assertThat(member.metrics().grpc.unaryRequests()).isZero();
+        assertThat(member.metrics().grpc.requests()).isZero();
         assertThat(member.metrics().registry().scrape()).contains("\netcd_debugging_mvcc_current_revision 1\n");
         assertThat(scratch).isEmptyDirectory();
         member.close();
@@ -123,7 +124,7 @@ class WarmUpTest {
                 new ScratchCluster.ClusterSpec(Releases.NEWEST, false, false, Config.Tls.NONE),
                 new ScratchCluster.ClusterSpec(Releases.NEWEST, true, true, tls))) {
             try (var cluster = new ScratchCluster(Files.createTempDirectory(scratch, ""), shape);
-                    var workload = cluster.start()) {
+                    var workload = cluster.start(() -> true)) {
                 workload.cycle(() -> true);
                 assertThat(workload.calls()).isGreaterThan(700);
                 if (!shape.replicated()) { // an election may fail a call
@@ -161,6 +162,28 @@ class WarmUpTest {
     }
 
     @Test
+    void warmUpPausesWhileARequestWaitsAndResumesWhenIdle() {
+        var inFlight = new AtomicLong(1);
+        var shape = new ScratchCluster.ClusterSpec(Releases.DEFAULT, false, true, null);
+        var warmUp = new WarmUp(unboundedLimits(), shape, () -> false, () -> 0, inFlight::get);
+        try {
+            assertThat(warmUp.start()).isDone();
+            Await.await("it waits", DEADLINE, warmUp::isPaused);
+            assertThat(scratch).isEmptyDirectory();
+
+            inFlight.set(0);
+            awaitScratchFiles();
+            inFlight.set(1);
+            Await.await("it pauses", DEADLINE, warmUp::isPaused);
+            inFlight.set(0);
+            Await.await("it resumes", DEADLINE, () -> !warmUp.isPaused());
+        } finally {
+            warmUp.stop("the test has ended");
+        }
+        awaitLine("the test has ended");
+    }
+
+    @Test
     void closingTheMemberEndsTheWarmUpAndDeletesItsFiles() throws Exception {
         var member = startServing(unboundedLimits(), "--warm-up");
         awaitScratchFiles();
@@ -173,7 +196,7 @@ class WarmUpTest {
 
     private WarmUp blockingWarmUp(WarmUp.Limits limits) {
         var shape = new ScratchCluster.ClusterSpec(Releases.DEFAULT, false, true, null);
-        return new WarmUp(limits, shape, () -> true, () -> 0);
+        return new WarmUp(limits, shape, () -> true, () -> 0, () -> 0);
     }
 
     @Test

@@ -39,7 +39,16 @@ final class FrameClient implements AutoCloseable {
     private final DefaultHttp2HeadersDecoder decoder = new DefaultHttp2HeadersDecoder();
 
     FrameClient(InetSocketAddress server) throws IOException {
-        socket = new Socket(server.getAddress(), server.getPort());
+        this(server, 0);
+    }
+
+    /// @param receiveBufferBytes 0 for the default
+    FrameClient(InetSocketAddress server, int receiveBufferBytes) throws IOException {
+        socket = new Socket();
+        if (receiveBufferBytes > 0) {
+            socket.setReceiveBufferSize(receiveBufferBytes);
+        }
+        socket.connect(server);
         socket.setSoTimeout(TIMEOUT_MILLIS);
         in = new DataInputStream(socket.getInputStream());
         out.writeBytes(Http2CodecUtil.connectionPrefaceBuf());
@@ -100,6 +109,17 @@ final class FrameClient implements AutoCloseable {
     void call(int stream, Http2Headers headers, MessageLite request) throws Http2Exception {
         sendHeaders(stream, headers, 0);
         sendFrame(Http2FrameTypes.DATA, Http2Flags.END_STREAM, stream, withGrpcPrefix(request));
+    }
+
+    /// Returns whether the server has reset the connection, without reading from it.
+    boolean isReset() {
+        sendFrame(Http2FrameTypes.WINDOW_UPDATE, 0, 1);
+        try {
+            out.readBytes(socket.getOutputStream(), out.readableBytes());
+            return false;
+        } catch (IOException _) {
+            return true;
+        }
     }
 
     Frame readFrame() throws IOException, Http2Exception {

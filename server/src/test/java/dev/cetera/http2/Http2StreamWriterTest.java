@@ -6,7 +6,6 @@ import static dev.cetera.testkit.Await.await;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
@@ -49,6 +48,7 @@ final class Http2StreamWriterTest {
     private static final CallOptions ANY_SIZE = CallOptions.DEFAULT.withMaxInboundMessageSize(Integer.MAX_VALUE);
     private static final RangeRequest ALL_KEYS =
             rangeRequest(ByteString.copyFrom(new byte[1]), ByteString.copyFrom(new byte[1]));
+    private static final int LARGE_VALUE_BYTES = 5 << 20;
 
     private TestServer server;
 
@@ -200,7 +200,7 @@ final class Http2StreamWriterTest {
     }
 
     private void putLargeValue() {
-        putValue(5 << 20);
+        putValue(LARGE_VALUE_BYTES);
     }
 
     private void putValue(int bytes) {
@@ -321,11 +321,13 @@ final class Http2StreamWriterTest {
     }
 
     /// Sends the given number of 400 kB puts behind an unread response.
-    private void assertExcessQueuedPutsAreRejected(int count) throws Exception {
+    private void assertExcessQueuedPutsAreRejected(int count, long otherUnsentBytes) throws Exception {
         putLargeValue();
         var unreadCall = rangeAllKeys();
         await("the list is asked for", TIMEOUT, () -> rangeRequestCount() == 1);
         assertOtherConnectionIsServed();
+        await("the response is buffered", TIMEOUT, () -> server.unsentBytes() > 4 << 20);
+        server.addUnsentBytes(otherUnsentBytes);
         var put = putRequest(ByteString.copyFromUtf8("b"), ByteString.copyFrom(new byte[400_000]));
         var queuedPuts = new ArrayList<ManualCall<PutRequest, PutResponse>>();
         for (int i = 0; i < count; i++) {
@@ -347,41 +349,29 @@ final class Http2StreamWriterTest {
 
     @Test
     void backlogRejectsCallsBeyondItsQueueLimit() throws Exception {
-        assertExcessQueuedPutsAreRejected(50);
-    }
-
-    @Test
-    void farAboveTheUnsentLimitOnlySmallReadsAreServed() {
-        var kv = KVGrpc.newBlockingStub(server.channel()).withDeadlineAfter(TIMEOUT);
-        server.addUnsentBytes(4 * ClientMemory.UNSENT_BYTES);
-        putValue(100);
-        assertThat(kv.range(ALL_KEYS).getKvsCount()).isOne();
-        putValue(100_000);
-        assertThatThrownBy(() -> kv.range(ALL_KEYS)).hasMessageEndingWith(Refusal.TOO_MANY_REQUESTS.text());
-        assertThat(server.memory().unsentRefusals().count()).isOne();
+        assertExcessQueuedPutsAreRejected(50, 0);
     }
 
     @Test
     void backlogQueueLimitShrinksUnderMemoryPressure() throws Exception {
-        server.addUnsentBytes(2 * ClientMemory.UNSENT_BYTES);
-        assertExcessQueuedPutsAreRejected(3);
+        assertExcessQueuedPutsAreRejected(3, ClientMemory.UNSENT_BYTES);
     }
 
     @Test
     void emptyBacklogQueuesACallOfAnySizeUnderMemoryPressure() throws Exception {
         server.close();
         server = new TestServer(new RpcLimits(4, 2 << 20));
-        server.addUnsentBytes(2 * ClientMemory.UNSENT_BYTES);
         putLargeValue();
         var unreadCall = rangeAllKeys();
         await("the list is asked for", TIMEOUT, () -> rangeRequestCount() == 1);
         assertOtherConnectionIsServed();
-        long unsentBefore = server.unsentBytes();
+        await("the response is buffered", TIMEOUT, () -> server.unsentBytes() > 4 << 20);
+        server.addUnsentBytes(ClientMemory.UNSENT_BYTES);
         int size = 3 << 19; // above the limit for all queued calls
         var put = putRequest(ByteString.copyFromUtf8("b"), ByteString.copyFrom(new byte[size]));
         var queuedPut = new ManualCall<>(server, KVGrpc.getPutMethod(), put);
         queuedPut.call.request(1);
-        await("it waits", TIMEOUT, () -> server.unsentBytes() - unsentBefore > size);
+        await("it waits", TIMEOUT, () -> server.unsentBytes() > ClientMemory.UNSENT_BYTES + LARGE_VALUE_BYTES + size);
         unreadCall.call.request(1);
         assertThat(queuedPut.closeStatus.get(30, SECONDS).isOk()).isTrue();
     }

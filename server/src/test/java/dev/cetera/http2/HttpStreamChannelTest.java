@@ -3,6 +3,10 @@ package dev.cetera.http2;
 import static io.netty.handler.codec.http.HttpVersion.HTTP_1_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.heap.HeapShare;
+import dev.cetera.memory.ClientMemory;
+import dev.cetera.memory.UnsentAccount;
+import dev.cetera.memory.UnsentBudget;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
@@ -38,7 +42,15 @@ final class HttpStreamChannelTest {
         handler.encoder().flowController().initialWindowSize(0);
         var _ = handler.connection().remote().createStream(1, false);
         var session = SSLContext.getDefault().createSSLEngine().getSession();
-        var streamChannel = new HttpStreamChannel(channel.pipeline().context(handler), handler, 1, session, List.of());
+        var budget = new UnsentBudget(
+                1 << 20, HeapShare.fixed(0), ClientMemory.ofHeap().unsentRefusals());
+        var streamChannel = new HttpStreamChannel(
+                channel.pipeline().context(handler),
+                handler,
+                1,
+                session,
+                new UnsentAccount(budget, Runnable::run, () -> {}),
+                List.of());
         var _ = channel.eventLoop().register(streamChannel);
         var body = Unpooled.wrappedBuffer(new byte[10]);
         var _ = streamChannel.writeAndFlush(new DefaultFullHttpResponse(HTTP_1_1, HttpResponseStatus.OK, body));

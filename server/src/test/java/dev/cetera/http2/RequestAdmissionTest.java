@@ -19,6 +19,7 @@ import dev.cetera.testkit.Await;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -122,6 +123,62 @@ class RequestAdmissionTest {
         }
         awaitEmpty(requestBudget);
         awaitEmpty(server.memory().waiting());
+    }
+
+    /// Returns the initial windows that the server announces until a ping is acknowledged.
+    private List<Integer> announcedWindows() throws Exception {
+        return client.readUntilPingAck().stream()
+                .filter(frame -> frame.type() == Http2FrameTypes.SETTINGS && frame.payload().length == 6)
+                .map(frame -> ByteBuffer.wrap(frame.payload()).getInt(2))
+                .toList();
+    }
+
+    private void acknowledgeSettings() {
+        client.sendFrame(Http2FrameTypes.SETTINGS, Http2Flags.ACK, 0, new byte[0]);
+    }
+
+    @Test
+    void initialWindowIsWideFromLargeRequestUntilCallWaits() throws Exception {
+        var permits = server.memory().wideWindows();
+        int available = permits.availablePermits();
+        var _ = Budgets.fillAllBut(requestBudget, requestBudget.limitBytes() / 16 * 5 + 3 * MIB / 2);
+        var _ = client.readUntilPingAck();
+        acknowledgeSettings();
+        sendStartOfLargePut(1);
+        assertThat(announcedWindows()).containsExactly(InitialWindow.WIDE_BYTES);
+        acknowledgeSettings();
+
+        // This call has sent more than the narrow window, and less than earns it an update of the wide one.
+        client.sendHeaders(3, FrameClient.callHeaders("Lease/LeaseKeepAlive"), 0);
+        var message = FrameClient.withGrpcPrefix(put(200_000));
+        for (int offset = 0; offset < 100_000; offset += 10_000) {
+            client.sendFrame(Http2FrameTypes.DATA, 0, 3, Arrays.copyOfRange(message, offset, offset + 10_000));
+        }
+        assertThat(windowUpdates(3)).isEmpty();
+
+        sendStartOfLargePut(5);
+        assertThat(announcedWindows()).containsExactly(ClientMemory.WINDOW_BYTES);
+        acknowledgeSettings();
+        assertThat(windowUpdates(3)).containsExactly(100_000);
+
+        assertThat(permits.availablePermits()).isEqualTo(available - 1);
+        client.close();
+        Await.await("the permit is returned", TIMEOUT, () -> permits.availablePermits() == available);
+    }
+
+    @Test
+    void initialWindowStaysNarrowWithoutPermit() throws Exception {
+        var _ = server.memory().wideWindows().drainPermits();
+        var _ = client.readUntilPingAck();
+        sendStartOfLargePut(1);
+        assertThat(announcedWindows()).isEmpty();
+    }
+
+    @Test
+    void clientSurvivesNarrowingWithRequestsInFlight() throws Exception {
+        assertThat(send(put(1_000_000), "identity")).isEqualTo(Status.Code.OK);
+        awaitEmpty(requestBudget);
+        requestsQueueUntilMemoryIsAvailable(1_000_000);
     }
 
     @Test

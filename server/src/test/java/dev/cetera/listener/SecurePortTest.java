@@ -10,11 +10,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.config.Config;
+import dev.cetera.heap.HeapShare;
 import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.http2.DirectServices;
 import dev.cetera.http2.ListenerContext;
 import dev.cetera.logs.LogLines;
 import dev.cetera.memory.ClientMemory;
+import dev.cetera.memory.UnsentBudget;
 import dev.cetera.net.ConnectionGate;
 import dev.cetera.net.ConnectionLimit;
 import dev.cetera.net.ConnectionTimeouts;
@@ -67,7 +69,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import javax.net.ssl.KeyManagerFactory;
@@ -545,7 +546,8 @@ class SecurePortTest {
                 new ConnectionLimit(1),
                 handshakeTasks::add,
                 DirectServices.NONE,
-                new AtomicLong(),
+                new UnsentBudget(
+                        1 << 20, HeapShare.fixed(0), ClientMemory.ofHeap().unsentRefusals()),
                 ClientMemory.ofHeap());
         var listenerSecurity = new ListenerSecurity(
                 ServerTls.open(mutualTls(), TlsPolicy.DEFAULT, ServerTls.Rules.NONE),

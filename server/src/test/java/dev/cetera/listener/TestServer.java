@@ -5,6 +5,7 @@ import static java.net.InetAddress.getLoopbackAddress;
 import dev.cetera.config.Config.KeepAlive;
 import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.memory.ClientMemory;
+import dev.cetera.memory.UnsentAccount;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.net.BindFailure;
 import dev.cetera.net.ConnectionTimeouts;
@@ -33,6 +34,7 @@ public final class TestServer implements AutoCloseable {
     private final EventLoops eventLoops = EventLoops.create();
     private final ManagedChannel channel;
     private final OpenCalls openCalls = new OpenCalls();
+    private final UnsentAccount otherClients = new UnsentAccount(eventLoops.unsentBudget(), Runnable::run, () -> {});
 
     public TestServer() throws BindFailure {
         this(ConnectionTimeouts.DEFAULT);
@@ -91,6 +93,7 @@ public final class TestServer implements AutoCloseable {
         port.serve(services, OpsRoutes.forClientPort(node, metrics, _ -> {}));
         channel = NettyChannelBuilder.forAddress(address())
                 .usePlaintext()
+                .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW) // or it grows with the bandwidth
                 .intercept(openCalls)
                 .build();
     }
@@ -109,12 +112,16 @@ public final class TestServer implements AutoCloseable {
 
     /// Simulates response bytes that the clients of other ports have not read.
     public void addUnsentBytes(long bytes) {
-        eventLoops.unsentBytes().addAndGet(bytes);
+        otherClients.addHeldBytes(bytes);
     }
 
     /// Returns the unsent response bytes that count toward the limit for all connections.
     public long unsentBytes() {
-        return eventLoops.unsentBytes().get();
+        return eventLoops.unsentBudget().usedBytes();
+    }
+
+    public boolean hasWaitingResponses() {
+        return eventLoops.unsentBudget().hasWaiters();
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.cetera.net;
 
 import dev.cetera.heap.HeapPool;
+import dev.cetera.memory.ClientMemory;
 import io.netty.channel.ChannelException;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
@@ -29,6 +30,7 @@ public final class UnopenableChannel extends NioSocketChannel {
                 UnopenableChannel.class,
                 1,
                 ConnectionLimit.ofProcess(),
-                new HeapPool(0));
+                new HeapPool(0),
+                ClientMemory.UNSENT_BYTES);
     }
 }

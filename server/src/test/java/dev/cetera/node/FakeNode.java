@@ -59,6 +59,8 @@ import dev.cetera.api.etcdserverpb.StatusResponse;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.apply.ResponseOutline;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Counter;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
@@ -77,6 +79,8 @@ import org.jspecify.annotations.Nullable;
 /// A map-backed [Node] for testing services and HTTP endpoints. Like a real member, it completes callbacks on another
 /// thread. Guarded by its own lock.
 public final class FakeNode implements Node, AutoCloseable {
+    private final Availability availability =
+            new Availability(TimeSource.system(), 7_000_000_000L, Runnable::run, new Counter());
     public volatile @Nullable String divergence;
     public volatile Version release = Releases.DEFAULT;
     public volatile boolean downgrading;
@@ -432,7 +436,7 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     @Override
-    public synchronized void renewAsPrimary(long lease, Callback<Long> callback) {
+    public synchronized void renewAsPrimary(long lease, ForwarderTerm forwarder, Callback<Long> callback) {
         if (!hasLeader) {
             responseExecutor.execute(() -> callback.onError(lagging ? Refusal.TIMED_OUT : Refusal.NOT_LEADER));
         } else {
@@ -647,5 +651,10 @@ public final class FakeNode implements Node, AutoCloseable {
     @Override
     public void requireRoot(Callback<?> callback, Runnable action) {
         action.run();
+    }
+
+    @Override
+    public Availability availability() {
+        return availability;
     }
 }

@@ -540,7 +540,7 @@ class HandshakeTest {
         assertThat(session.getCipherSuite()).isEqualTo("TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256");
         assertThatThrownBy(() ->
                         ServerTls.open(tlsConfig(server), TlsPolicy.of(List.of("foo"), "", ""), ServerTls.Rules.NONE))
-                .hasMessage("unexpected TLS cipher suite \"foo\"");
+                .hasMessageStartingWith("unexpected TLS cipher suite \"foo\", expected one of: TLS_");
         assertThatThrownBy(() -> ServerTls.open(
                         tlsConfig(server),
                         TlsPolicy.of(List.of("TLS_RSA_WITH_RC4_128_SHA"), "", ""),

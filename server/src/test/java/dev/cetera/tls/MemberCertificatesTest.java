@@ -1,15 +1,18 @@
 package dev.cetera.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.ca.ClusterCa;
 import dev.cetera.ca.ClusterCaFile;
+import dev.cetera.ca.Port;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,7 +25,8 @@ class MemberCertificatesTest {
     void aCertificateIsRenewedAfterHalfOfItsLifetimeAndAfterAJumpOfTheClock(@TempDir Path directory) throws Exception {
         var file = directory.resolve("cluster.pem");
         ClusterCaFile.create(file, ClusterCa.generate(now, ClusterCa.DEFAULT_VALIDITY));
-        var certificates = new MemberCertificates(file, "s1", List.of("s1"), LIFETIME, () -> now);
+        var certificates =
+                new MemberCertificates(file, directory.resolve("dropped"), "s1", List.of("s1"), LIFETIME, () -> now);
         var first = current(certificates);
 
         now = now.plus(LIFETIME.dividedBy(2)).minusSeconds(1);
@@ -30,6 +34,29 @@ class MemberCertificatesTest {
         for (var jump : List.of(Duration.ofSeconds(1), Duration.ofDays(400), Duration.ofDays(-300))) {
             now = now.plus(jump);
             assertThat(current(certificates).getNotAfter().toInstant()).isEqualTo(now.plus(LIFETIME));
+        }
+    }
+
+    @Test
+    void staleFileBringsBackNoDroppedCaEvenAtARestart(@TempDir Path directory) throws Exception {
+        var file = directory.resolve("cluster.pem");
+        Callable<MemberCertificates> start =
+                () -> new MemberCertificates(file, directory.resolve("dropped"), "s1", List.of(), LIFETIME, () -> now);
+        var old = ClusterCa.generate(now, ClusterCa.DEFAULT_VALIDITY);
+        var rotating = old.rotate(now, ClusterCa.DEFAULT_VALIDITY);
+        ClusterCaFile.create(file, old);
+        var certificates = start.call();
+        // A wrong file and an abandoned rotation can be undone.
+        for (var ca :
+                List.of(ClusterCa.generate(now, LIFETIME), old, rotating, old, rotating, rotating.dropRetiring())) {
+            ClusterCaFile.replace(file, ca);
+            assertThat(certificates.ca().trusted(Port.CLIENT)).isEqualTo(ca.trusted(Port.CLIENT));
+        }
+        for (var stale : List.of(rotating, old)) {
+            ClusterCaFile.replace(file, stale);
+            assertThat(certificates.ca().trusted(Port.CLIENT)).doesNotContainAnyElementsOf(old.trusted(Port.CLIENT));
+            assertThat(certificates.reloadError()).contains("dropped CA " + old.activeId());
+            assertThatThrownBy(start::call).hasMessageContaining("is outdated");
         }
     }
 

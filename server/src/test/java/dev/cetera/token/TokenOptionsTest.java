@@ -80,7 +80,7 @@ class TokenOptionsTest {
                 "jwt,sign-method | an option is not of the form name=value",
                 "jwt,a=b=c | an option is not of the form name=value",
                 "jwt,colour=red | unknown option colour",
-                "token | unknown token type token"
+                "token | unknown token type token, expected simple or jwt"
             })
     void invalidOptionsFailWithEtcdsErrorAndADetail(String flag, String expectedMessage) {
         assertThatThrownBy(() -> provider(flag))

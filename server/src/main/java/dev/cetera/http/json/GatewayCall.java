@@ -5,7 +5,10 @@ import dev.cetera.api.Refusal;
 import dev.cetera.apply.ResponseMemoryBudget;
 import dev.cetera.memory.ClientMemory;
 import dev.cetera.memory.Reservation;
+import dev.cetera.memory.UnsentAccount;
+import dev.cetera.net.SendBufferMeter;
 import dev.cetera.net.TlsState;
+import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.ClientConnection;
 import dev.cetera.rpc.InProcessChannel;
 import io.grpc.Attributes;
@@ -38,6 +41,7 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
     private final RequestReader reader;
     private final GatewayMemory memory;
     private final MessageParts parts;
+    private final @Nullable UnsentAccount unsent;
     private Metadata metadata = new Metadata();
     private @Nullable ClientCall<Q, byte[]> call;
     private @Nullable Future<?> bodyDeadline;
@@ -56,6 +60,11 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
 
     private long previousReservedBytes;
 
+    /// The same for chunks that are too small for a reservation, and count in `unsent`.
+    private long heldBytes;
+
+    private long previousHeldBytes;
+
     /// Whether the response arrives in chunks, which then count in `chunks` and not in the response budget.
     private volatile boolean chunked;
 
@@ -65,6 +74,7 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
         this.ctx = ctx;
         this.callContext = callContext;
         this.route = route;
+        this.unsent = SendBufferMeter.accountOf(ctx.channel());
         this.splitter = new JsonSplitter(callContext.maxJsonBytes());
         this.memory = new GatewayMemory(
                 callContext.memory(), route, () -> ctx.executor().execute(this::rejectForMemory));
@@ -232,12 +242,13 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
         var clientCall = call;
         if (clientCall == null) {
             var connection = ClientConnection.of(ctx.channel().remoteAddress(), TlsState.session(ctx.channel()));
-            var attributes = Attributes.newBuilder()
-                    .set(ClientConnection.KEY, connection)
-                    .build();
+            var attributes = Attributes.newBuilder().set(ClientConnection.KEY, connection);
+            if (unsent != null) {
+                attributes.set(ChunkedResponseSink.UNSENT, unsent);
+            }
             clientCall = callContext
                     .channel()
-                    .onBehalfOf(new Metadata(), attributes)
+                    .onBehalfOf(new Metadata(), attributes.build())
                     .newCall(route.method(), memory.options());
             call = clientCall;
             clientCall.start(this, metadata);
@@ -295,11 +306,28 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
         callContext.responseMemory().release(reservedBytes + previousReservedBytes);
         reservedBytes = 0;
         previousReservedBytes = 0;
+        addHeldBytes(-heldBytes - previousHeldBytes);
+        heldBytes = 0;
+        previousHeldBytes = 0;
+    }
+
+    private static int heldBytesOf(byte[] message) {
+        return message.length > UnsentAccount.FREE_BYTES && message.length <= ResponseMemoryBudget.UNRESERVED_BYTES
+                ? message.length
+                : 0;
+    }
+
+    private void addHeldBytes(long deltaBytes) {
+        if (unsent != null) {
+            unsent.addHeldBytes(deltaBytes);
+        }
     }
 
     private void requestNext() {
         callContext.responseMemory().release(previousReservedBytes); // that chunk has been written
         previousReservedBytes = 0;
+        addHeldBytes(-previousHeldBytes);
+        previousHeldBytes = 0;
         if (route.isServerStreaming()) {
             releaseResponseMemory(); // the last message is written, and the next may not come for a long time
         }
@@ -365,6 +393,7 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
         long bytes = !chunked && message.length > ResponseMemoryBudget.UNRESERVED_BYTES ? message.length : 0;
         var budget = callContext.responseMemory();
         if (budget.tryReserve(bytes)) {
+            addHeldBytes(heldBytesOf(message));
             ctx.executor().execute(() -> deliver(message, bytes, isLast));
         } else {
             callContext.memory().unsentRefusals().recordRefusal(budget.reservedBytes(), budget.limitBytes());
@@ -375,8 +404,11 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
     private void deliver(byte[] message, long bytes, boolean isLast) {
         if (finished) {
             callContext.responseMemory().release(bytes);
+            addHeldBytes(-heldBytesOf(message));
             return;
         }
+        previousHeldBytes += heldBytes;
+        heldBytes = heldBytesOf(message);
         if (chunks != null && !chunks.onChunkReceived(message.length)) {
             rejectResponse();
             return;

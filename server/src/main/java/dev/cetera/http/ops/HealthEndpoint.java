@@ -20,7 +20,8 @@ import java.util.function.Consumer;
 /// Serves `/health`. The member is healthy if it has not diverged, no alarm is active, there is a leader, and a
 /// linearizable read succeeds within a second (from release 3.4, within the request timeout). As in etcd 3.5 and later,
 /// alarms named in `exclude` are ignored, and `serializable=true` needs no leader, because killing members that lack a
-/// quorum keeps the quorum from recovering. Thread-safe.
+/// quorum keeps the quorum from recovering. Nor does it fail on a full disk that stops writes, which a restart does not
+/// repair. Thread-safe.
 final class HealthEndpoint implements HttpRouter.Handler {
     private static final Log LOG = Log.of("etcdserver/api/etcdhttp");
     private static final long DEADLINE_MILLIS = 1000;
@@ -45,6 +46,7 @@ final class HealthEndpoint implements HttpRouter.Handler {
         var alarms = node.alarms().stream()
                 .filter(alarm -> !excluded.contains(alarm.getAlarm().name()))
                 .toList();
+        var diskError = node.diskError();
         if (node.divergence() != null) {
             LOG.warning("/health error; " + node.divergence() + " (status code 503)");
             reply.accept(unhealthy("DIVERGED"));
@@ -55,9 +57,14 @@ final class HealthEndpoint implements HttpRouter.Handler {
             reply.accept(unhealthy(reason(alarm.getAlarm())));
         } else if (request.parameters("serializable").contains("true")) {
             reply.accept(healthy());
+        } else if (diskError != null) {
+            LOG.warning("/health error; " + diskError + " (status code 503)");
+            reply.accept(unhealthy("DISK FULL"));
         } else if (!node.hasLeader()) {
             LOG.warning("/health error; no leader (status code 503)");
             reply.accept(unhealthy("RAFT NO LEADER"));
+        } else if (node.availability().isUnavailable()) {
+            new ReadCheck(reply).timedOut();
         } else {
             var check = new ReadCheck(reply);
             if (!Feature.HEALTH_REASON.in(node.release())) {

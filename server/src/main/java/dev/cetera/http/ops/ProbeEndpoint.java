@@ -95,6 +95,10 @@ final class ProbeEndpoint implements HttpRouter.Handler {
             reply.accept(evaluate(request, selected, null));
             return;
         }
+        if (node.availability().isUnavailable()) {
+            reply.accept(evaluate(request, selected, Refusal.TIMED_OUT));
+            return;
+        }
         node.linearize(new Callback<>() {
             @Override
             public void onSuccess(Long revision) {
@@ -137,7 +141,8 @@ final class ProbeEndpoint implements HttpRouter.Handler {
             case SERIALIZABLE_READ -> null;
             case LINEARIZABLE_READ -> {
                 if (readError != null) {
-                    yield readError.text();
+                    var diskError = node.diskError();
+                    yield readError.text() + (diskError == null ? "" : " (" + diskError + ")");
                 }
                 yield warmingUp.getAsBoolean() ? "the member is warming up" : null;
             }

@@ -4,7 +4,9 @@ import dev.cetera.http.json.HttpResponseSink;
 import dev.cetera.memory.ClientMemory;
 import dev.cetera.memory.MemoryBudget;
 import dev.cetera.memory.Reservation;
+import dev.cetera.memory.SendPermit;
 import dev.cetera.net.ConnectionDeadline;
+import dev.cetera.net.SendBufferMeter;
 import dev.cetera.v2.V2Event;
 import dev.cetera.v2.V2Watcher;
 import io.netty.buffer.ByteBuf;
@@ -35,6 +37,7 @@ final class ReplyWriter {
     private @Nullable V2Watcher watcher;
     private Consumer<V2Event> onEventSent = _ -> {};
     private @Nullable Reservation reservation;
+    private @Nullable SendPermit permit;
     private boolean blocked;
     private boolean scheduled;
     private boolean closed;
@@ -103,8 +106,24 @@ final class ReplyWriter {
             sink.end(Map.of());
             return;
         }
-        body = reply.body();
-        sink.writeChunk(encode(text));
+        var account = SendBufferMeter.accountOf(ctx.channel());
+        permit = account == null ? null : SendPermit.forStream(account);
+        if (permit == null || permit.tryAcquire()) {
+            beginLongBody(text, reply.body());
+            return;
+        }
+        permit.await(ClientMemory.STREAM_BYTES + headBytes + text.capacity(), admitted -> {
+            if (admitted && !closed) {
+                beginLongBody(text, reply.body());
+            } else {
+                var _ = ctx.close();
+            }
+        });
+    }
+
+    private void beginLongBody(CharSequence firstChunk, Body rest) {
+        body = rest;
+        sink.writeChunk(encode(firstChunk));
         resume();
     }
 
@@ -174,6 +193,9 @@ final class ReplyWriter {
     /// Releases the response's resources. Idempotent.
     void close() {
         closed = true;
+        if (permit != null) {
+            permit.release();
+        }
         body = null;
         stallDeadline.stop();
         closeWatcher();

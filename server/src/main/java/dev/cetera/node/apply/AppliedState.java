@@ -6,6 +6,7 @@ import dev.cetera.node.Progress;
 /// How far the applier has got. Written by the "apply" loop, and readable from any thread.
 public final class AppliedState {
     volatile long index;
+    volatile long term;
     volatile Progress progress;
     volatile boolean waitsForRelease;
 
@@ -25,6 +26,11 @@ public final class AppliedState {
 
     public long index() {
         return index;
+    }
+
+    /// Returns the term of the last applied entry.
+    public long term() {
+        return term;
     }
 
     /// Returns the progress as of the last applied entry.

@@ -81,6 +81,9 @@ public final class Applier implements Loop.BatchHandler<Applier.Task> {
         /// Returns whether this member is the leader of `term`. Called when the first entry of that term is applied.
         boolean isLeaderOfTerm(long term);
 
+        /// Returns whether this leader did not wait for an election timeout, so that its predecessor may still run.
+        boolean wasElectedEarly();
+
         /// Reports that this member leads a new term, has applied all entries of earlier terms, and now expires leases.
         void leaderTermStarted(long term);
 
@@ -179,8 +182,6 @@ public final class Applier implements Loop.BatchHandler<Applier.Task> {
     /// The total data size of the entries applied since the last snapshot.
     private long bytesSinceSnapshot;
 
-    private long appliedTerm;
-
     /// The latest term whose first entry has been applied.
     private long lastStartedTerm;
 
@@ -222,7 +223,7 @@ public final class Applier implements Loop.BatchHandler<Applier.Task> {
         this.slowRequests = new SlowRequestLogger(config.slowApplyNanos());
         this.commitAtBytes = environment.logLimits().pendingBytes() / 4;
         this.snapshotIndex = snapshot.index();
-        this.appliedTerm = snapshot.term();
+        state.term = snapshot.term();
         this.nextRefusalLogNanos = environment.time().nanos();
         this.confState = snapshot.conf();
         this.releases = releases;
@@ -327,7 +328,7 @@ public final class Applier implements Loop.BatchHandler<Applier.Task> {
             count++;
             state.progress = AppliedState.progressOf(machine);
             state.index = entry.index();
-            appliedTerm = entry.term();
+            state.term = entry.term();
             bytesSinceSnapshot += entry.data().length;
             long elapsedNanos = time.nanos() - startNanos;
             var operation = machine.lastOperation();
@@ -428,7 +429,7 @@ public final class Applier implements Loop.BatchHandler<Applier.Task> {
         var unfinishedCompaction = snapshotInstaller.install(snapshot, snapshotIndex);
         snapshotIndex = meta.index();
         bytesSinceSnapshot = 0;
-        appliedTerm = meta.term();
+        state.term = meta.term();
         confState = meta.conf();
         state.progress = AppliedState.progressOf(machine);
         state.index = meta.index();
@@ -441,10 +442,10 @@ public final class Applier implements Loop.BatchHandler<Applier.Task> {
     /// instead of this member's clients.
     private void createOutgoingSnapshot() {
         for (var request = pendingSnapshots.next(); request != null; request = pendingSnapshots.next()) {
-            if (appliedTerm <= request.term()
+            if (state.term <= request.term()
                     && state.index >= machine.membershipIndex()
                     && !hasDiverged.getAsBoolean()) {
-                var meta = new SnapshotMeta(state.index, appliedTerm, confState);
+                var meta = new SnapshotMeta(state.index, state.term, confState);
                 effects.sendSnapshot(new InstallSnapshot(
                         request.to(), request.from(), request.term(), new Snapshot(meta, machine.saveV2Store())));
                 return;
@@ -465,7 +466,9 @@ public final class Applier implements Loop.BatchHandler<Applier.Task> {
                 if (isNewTerm && effects.isLeaderOfTerm(term)) {
                     boolean fromCheckpoints = Feature.LEASE_CHECKPOINTS.in(
                             machine.members().current().version());
-                    machine.lessor().promote(time.nanos(), leaseExtensionNanos, fromCheckpoints);
+                    // An etcd leader renews leases for up to two election timeouts after it has lost its quorum.
+                    long extensionNanos = (effects.wasElectedEarly() ? 2 : 1) * leaseExtensionNanos;
+                    machine.lessor().promote(time.nanos(), extensionNanos, fromCheckpoints);
                     effects.leaderTermStarted(term);
                 }
             }
@@ -531,7 +534,7 @@ public final class Applier implements Loop.BatchHandler<Applier.Task> {
         snapshotIndex = state.index;
         bytesSinceSnapshot = 0;
         effects.saveSnapshot(
-                new Snapshot(new SnapshotMeta(state.index, appliedTerm, confState), machine.takeSnapshot()));
+                new Snapshot(new SnapshotMeta(state.index, state.term, confState), machine.takeSnapshot()));
     }
 
     private static void logAlarms(List<AlarmMember> before, List<AlarmMember> after) {

@@ -9,6 +9,7 @@ import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.Compaction;
+import dev.cetera.mvcc.ReadPin;
 import dev.cetera.mvcc.Store;
 import dev.cetera.node.bootstrap.Bootstrap;
 import dev.cetera.node.snapshot.BackendSnapshotSource;
@@ -100,6 +101,9 @@ public final class Committer implements Loop.BatchHandler<Committer.Task> {
     /// The pause after a commit that only shrinks the backend, as a multiple of that commit's duration.
     private static final int SHRINK_PAUSE_FACTOR = 9;
 
+    /// The time after which a compaction that is behind lets commits and index merges run.
+    private static final long MAX_CATCH_UP_NANOS = 500_000_000;
+
     /// The retry interval when the disk is full. Each attempt lays out all pending changes, which keep growing, so
     /// it must not run after every applied batch.
     private static final long DISK_FULL_BACKOFF_NANOS = 1_000_000_000;
@@ -115,6 +119,7 @@ public final class Committer implements Loop.BatchHandler<Committer.Task> {
     private final Backend backend;
     private final Store store;
     private final Scrubber scrubber;
+    private final ReaderEvictor readerEvictor;
     private final Snapshots snapshots;
     private final ReceivedDatabases receivedDatabases;
     private final Wal wal;
@@ -166,6 +171,10 @@ public final class Committer implements Loop.BatchHandler<Committer.Task> {
         this.backend = opened.machine().backend();
         this.store = opened.machine().store();
         this.scrubber = new Scrubber(store, backend, environment.time().nanos());
+        this.readerEvictor = new ReaderEvictor(
+                store.pins(),
+                opened.machine().quota().limitBytes(),
+                environment.time().nanos());
         this.snapshots = opened.snapshots();
         this.receivedDatabases = receivedDatabases;
         this.wal = opened.wal();
@@ -218,6 +227,7 @@ public final class Committer implements Loop.BatchHandler<Committer.Task> {
                 purge();
             }
         }
+        readerEvictor.run(time.nanos());
     }
 
     /// Commits the backend. Returns false if the disk is full or a recent attempt found it full.
@@ -361,8 +371,7 @@ public final class Committer implements Loop.BatchHandler<Committer.Task> {
             compactingSince = startNanos;
         }
         try {
-            hasMore = compact.physicalCompaction().step();
-            metrics.mvcc.compactionPause.observeNanos(time.nanos() - startNanos);
+            hasMore = advance(compact.physicalCompaction());
         } catch (IOException e) {
             handleWriteFailure(e);
             compactionDiskFullAt = time.nanos();
@@ -399,6 +408,27 @@ public final class Committer implements Loop.BatchHandler<Committer.Task> {
         }
         if (!compactions.isEmpty()) {
             scheduleCompactStep.run();
+        }
+    }
+
+    /// Runs one step, or several if writes outpace the compaction. Commits wait meanwhile, which slows the writers
+    /// down. Returns whether there is more to do.
+    private boolean advance(Compaction compaction) throws IOException {
+        // Steps may wait for a large transaction, so the time counts from the end of the first.
+        long deadlineNanos = 0;
+        for (int step = 0; ; step++) {
+            long scanned = compaction.scannedRecords();
+            long startNanos = time.nanos();
+            boolean hasMore = compaction.step();
+            long now = time.nanos();
+            metrics.mvcc.compactionPause.observeNanos(now - startNanos);
+            deadlineNanos = step == 0 ? now + MAX_CATCH_UP_NANOS : deadlineNanos;
+            if (!hasMore
+                    || !compaction.isBehind()
+                    || compaction.scannedRecords() == scanned
+                    || now - deadlineNanos >= 0) {
+                return hasMore;
+            }
         }
     }
 
@@ -448,9 +478,10 @@ public final class Committer implements Loop.BatchHandler<Committer.Task> {
             return;
         }
         var indexRuns = store.outgoingRuns(file);
+        var pin = store.pins().pin(ReadPin.Kind.TRANSFER, file);
         var image = indexRuns == null
-                ? new BackendSnapshotSource(file, Committer::logImageSent, effects::imageUnreadable)
-                : new IndexedSnapshotSource(file, indexRuns, Committer::logImageSent, effects::imageUnreadable);
+                ? new BackendSnapshotSource(file, pin, Committer::logImageSent, effects::imageUnreadable)
+                : new IndexedSnapshotSource(file, pin, indexRuns, Committer::logImageSent, effects::imageUnreadable);
         effects.imageCreated(new OutgoingSnapshot(
                 backendRaftSnapshot == null
                         ? message

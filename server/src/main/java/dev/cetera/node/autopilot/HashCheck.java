@@ -7,9 +7,9 @@ import dev.cetera.mvcc.KvHash;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.engine.MemberState;
+import dev.cetera.node.integrity.PeerHashes;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.RaftTransport;
-import dev.cetera.node.task.PeerHashes;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 

@@ -13,12 +13,14 @@ import org.jspecify.annotations.Nullable;
 /// @param report null if it did not respond under its ID
 /// @param lag the number of committed entries that it has not applied, or -1 if that is unknown
 /// @param partitioned whether it knows no leader although the observer does
-record ObservedMember(Member member, @Nullable MemberReport report, long lag, boolean partitioned) {
+/// @param hasEtcdData whether it is known to run etcd, or to have taken over the data directory of etcd
+record ObservedMember(
+        Member member, @Nullable MemberReport report, long lag, boolean partitioned, boolean hasEtcdData) {
     /// The lag above which a member does not count as healthy. It exceeds what a busy member applies per round trip.
     private static final long MAX_LAG = 20_000;
 
     ObservedMember(Member member, @Nullable MemberReport report, long lag) {
-        this(member, report, lag, false);
+        this(member, report, lag, false, false);
     }
 
     ObservedMember withNameIfMissing(String name) {
@@ -26,7 +28,7 @@ record ObservedMember(Member member, @Nullable MemberReport report, long lag, bo
             return this;
         }
         var named = new Member(member.id(), member.peerUrls(), name, List.of(), member.learner());
-        return new ObservedMember(named, report, lag, partitioned);
+        return new ObservedMember(named, report, lag, partitioned, hasEtcdData);
     }
 
     long id() {

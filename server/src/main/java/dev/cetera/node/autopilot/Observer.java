@@ -2,7 +2,9 @@ package dev.cetera.node.autopilot;
 
 import dev.cetera.api.ceterapb.ClusterStatusResponse;
 import dev.cetera.api.ceterapb.MemberReport;
+import dev.cetera.api.ceterapb.SelfCheck;
 import dev.cetera.cluster.Member;
+import dev.cetera.config.Clustering;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.bootstrap.ClusterHistory;
@@ -12,15 +14,18 @@ import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.version.Feature;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// Reports this member's state to its peers, and collects theirs. It also works without `--autopilot`, for the cluster
-/// status. Thread-safe: stateless.
+/// status. Thread-safe.
 public final class Observer {
     private final MemberState state;
     private final BooleanSupplier isPublished;
@@ -29,6 +34,9 @@ public final class Observer {
     private final RaftTransport transport;
     private final Supplier<String> activity;
     private final Supplier<ClusterHistory> history;
+
+    /// The members that have run etcd since this one diverged. Their data stays the same if Cetera takes it over.
+    private final Set<Long> etcdMembers = ConcurrentHashMap.newKeySet();
 
     /// Creates the observer of a member without `--autopilot`.
     public static Observer of(Engine engine) {
@@ -41,13 +49,20 @@ public final class Observer {
     /// @param activity supplies [MemberReport#getActivity]
     static Observer of(Engine engine, Supplier<String> activity, Supplier<ClusterHistory> history) {
         return new Observer(
-                engine.state(), engine.tasks()::isPublished, engine::isBehind, engine.environment(), activity, history);
+                engine.state(),
+                engine.tasks()::isPublished,
+                engine::isBehind,
+                engine.failover()::faults,
+                engine.environment(),
+                activity,
+                history);
     }
 
     private Observer(
             MemberState state,
             BooleanSupplier isPublished,
             BooleanSupplier isBehind,
+            Supplier<List<String>> faults,
             NodeEnvironment environment,
             Supplier<String> activity,
             Supplier<ClusterHistory> history) {
@@ -59,7 +74,10 @@ public final class Observer {
         this.history = history;
         this.activity = () -> {
             var catchUp = environment.catchUp().current();
-            return catchUp == null ? activity.get() : catchUp.description();
+            var parts = new ArrayList<>(faults.get());
+            parts.add(catchUp == null ? activity.get() : catchUp.description());
+            parts.remove("");
+            return String.join(", and ", parts);
         };
     }
 
@@ -78,6 +96,9 @@ public final class Observer {
                 .setAutopilot(config.settings().get(MemberSetting.AUTOPILOT))
                 .setLeader(state.status().leader())
                 .setAppliedIndex(state.appliedIndex())
+                .setCommitIndex(Math.max(
+                        state.status().commit(), state.machine().backend().consistentIndex()))
+                .setClientCertificates(peerClient.clientCertificates())
                 .setDiverged(state.divergence() != null)
                 .setBackendBytes(state.machine().backend().size())
                 .setQuotaBytes(config.effectiveQuotaBytes())
@@ -94,6 +115,29 @@ public final class Observer {
     /// Returns the cluster status of a member that has no candidates.
     public CompletableFuture<ClusterStatusResponse> status() {
         return observe(List.of()).thenApply(StatusResponses::of);
+    }
+
+    /// Dials this member at its listed peer URLs, and reports the result with its settings. The future never fails.
+    public CompletableFuture<ClusterStatusResponse> selfCheck() {
+        var config = state.config();
+        var probes = state.membership().members().stream()
+                .filter(member -> member.id() == state.memberId())
+                .flatMap(self -> self.peerUrls().stream())
+                .map(url -> peerClient
+                        .report(url)
+                        .handle((report, error) ->
+                                error == null && report.getID() == state.memberId() ? List.<String>of() : List.of(url)))
+                .toList();
+        return CompletableFutures.all(probes).thenApply(unserved -> {
+            var check = SelfCheck.newBuilder()
+                    .addAllAdvertisedPeerURLs(config.peerUrls())
+                    .setForceNewCluster(config.clustering().restart() == Clustering.Restart.ALONE);
+            unserved.forEach(check::addAllUnservedPeerURLs);
+            return ClusterStatusResponse.newBuilder()
+                    .setObserverID(state.memberId())
+                    .setSelfCheck(check)
+                    .build();
+        });
     }
 
     /// Queries the connected members and the candidates. The future never fails.
@@ -144,13 +188,21 @@ public final class Observer {
             if (error != null || report.getState() != MemberReport.State.RUNNING || report.getID() != member.id()) {
                 return new ObservedMember(member, null, -1);
             }
-            if (hasNoLeader(report) && state.status().leader() != 0) {
-                return new ObservedMember(member, report, -1, true);
+            boolean isEtcd = report.getName().isEmpty();
+            if (isEtcd && state.divergence() != null) {
+                etcdMembers.add(member.id());
             }
-            boolean isLagKnown =
-                    report.getAppliedIndex() > 0 || !report.getName().isEmpty();
+            boolean hasEtcdData = isEtcd || etcdMembers.contains(member.id());
+            if (hasNoLeader(report) && state.status().leader() != 0) {
+                return new ObservedMember(member, report, -1, true, hasEtcdData);
+            }
+            boolean isLagKnown = report.getAppliedIndex() > 0 || !isEtcd;
             return new ObservedMember(
-                    member, report, isLagKnown ? Math.max(0, commitIndex - report.getAppliedIndex()) : -1);
+                    member,
+                    report,
+                    isLagKnown ? Math.max(0, commitIndex - report.getAppliedIndex()) : -1,
+                    false,
+                    hasEtcdData);
         });
     }
 

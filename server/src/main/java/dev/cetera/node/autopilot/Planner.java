@@ -67,8 +67,8 @@ final class Planner {
                                 .collect(Collectors.joining(", "))
                         + (runningVoters >= Observation.quorum(voters)
                                 ? ""
-                                : ". Start them with their data. If that is lost, start one surviving member once"
-                                        + " with --force-new-cluster; 'ceteractl cluster doctor --data-dir' chooses it");
+                                : ". Start them with their data. If that is lost, run 'ceteractl cluster recover"
+                                        + " --data-dir DIR' on a survivor");
         waitReasons.add(reason);
         cluster.candidates().forEach(candidate -> respond(candidate, reason));
     }
@@ -212,6 +212,15 @@ final class Planner {
             return;
         }
         var firstDiverged = diverged.getFirst();
+        // The members of etcd share its bugs, and one of them loses keys at a compaction.
+        var witnesses =
+                cluster.membersMatching(member -> member.isVoter() && member.isHealthy() && !member.hasEtcdData());
+        if (witnesses.size() < Observation.quorum(cluster.voters().size())) {
+            waitReasons.add("waiting for an operator to decide whether member " + firstDiverged
+                    + " or the majority has the right data, because the majority includes members of etcd, which can"
+                    + " lose keys at a compaction; copy the member's data directory before you replace it");
+            return;
+        }
         boolean isAnotherJoining = !cluster.candidates().isEmpty()
                 || !cluster.membersMatching(member -> member.hasAutopilot()
                                 && member.id() != firstDiverged.id()

@@ -1,7 +1,9 @@
 package dev.cetera.node.autopilot;
 
+import dev.cetera.api.ceterapb.ClientCertificates;
 import dev.cetera.api.ceterapb.ClusterStatusResponse;
 import dev.cetera.api.ceterapb.MemberStatus;
+import dev.cetera.node.certificate.CertificateRecords;
 
 /// Describes an [Observation] for `ceteractl cluster status`. Stateless.
 final class StatusResponses {
@@ -27,7 +29,12 @@ final class StatusResponses {
                 response.addActivities("member " + observed + " is " + report.getActivity());
             }
         }
-        return response.build();
+        var records = cluster.members().stream()
+                .map(ObservedMember::report)
+                .map(report ->
+                        report == null ? ClientCertificates.getDefaultInstance() : report.getClientCertificates())
+                .toList();
+        return response.setClientCertificates(CertificateRecords.merge(records)).build();
     }
 
     private static MemberStatus describe(ObservedMember observed, long leader) {

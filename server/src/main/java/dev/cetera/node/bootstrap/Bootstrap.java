@@ -1,6 +1,5 @@
 package dev.cetera.node.bootstrap;
 
-import dev.cetera.apply.ApplyResult;
 import dev.cetera.apply.IncompatibleVersionException;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.apply.StoredCluster;
@@ -62,7 +61,7 @@ public final class Bootstrap {
     /// @param unfinishedCompaction a compaction that the last shutdown interrupted
     /// @param recovered the state from which raft starts
     /// @param remotes members that are not yet in this member's log
-    /// @param forced whether `--force-new-cluster` took effect
+    /// @param forced whether `--force-new-cluster` or a recovery took effect
     public record Result(
             long memberId,
             long clusterId,
@@ -125,6 +124,7 @@ public final class Bootstrap {
                     ? bootstrap.restart(v2Deprecation)
                     : bootstrap.createMember();
             ForceNewClusterGuard.recordStart(disk, config);
+            AcceptedRecovery.finish(disk, config.memberDir());
             booted = true;
             return result;
         } finally {
@@ -313,12 +313,25 @@ public final class Bootstrap {
                         .forRestart(
                                 memberId, members.current().version(), versionEntries, backend, environment.peers()));
         v2Deprecation.check(environment.release().get(), snapshot, hasV2Content, recovered, wal.reader());
-        boolean forced = forceNewClusterGuard.shouldForce(replay.metadata(), recovered, openedMachine.machine());
-        if (isWalBehindBackend(memberId, recovered, openedMachine.machine(), forced)) {
+        var recovery = AcceptedRecovery.pending(disk, config.memberDir(), memberId, recovered, openedMachine.machine());
+        boolean forced = recovery != null
+                || forceNewClusterGuard.shouldForce(replay.metadata(), recovered, openedMachine.machine());
+        boolean isBumped = recovery != null
+                && recovery.targetRevision() != 0
+                && backend.consistentIndex() == recovered.lastIndex() + 1;
+        if (isBumped || isWalBehindBackend(memberId, recovered, openedMachine.machine(), forced)) {
             recovered = advanceWalToBackend(wal, recovered, openedMachine.machine());
         }
         if (forced) {
             recovered = forceNewCluster(wal, memberId, clusterId, recovered, openedMachine.machine());
+            if (recovery != null && recovery.needsBump(openedMachine.machine())) {
+                var _ = new RecoveredEntries(recovered, wal.reader())
+                        .applyTo(openedMachine.machine(), environment.time());
+                recovery.bump(disk, config.memberDir(), openedMachine.machine());
+                closeOpened();
+                openFiles.clear();
+                return restart(v2Deprecation);
+            }
         } else {
             LearnerLimit.check(
                     config, members.current().members(), members.current().version());
@@ -462,19 +475,8 @@ public final class Bootstrap {
     /// crash in between leaves a snapshot file that is ignored, and the next start repeats this step.
     private RecoveredState advanceWalToBackend(Wal wal, RecoveredState previous, StateMachine machine)
             throws IOException {
-        var time = environment.time();
-        var conf = previous.snapshot().conf();
-        var entries = new RecoveredEntries(previous, wal.reader());
-        for (var entry = entries.next(); entry != null; entry = entries.next()) {
-            // The backend already contains these entries. Applying them rebuilds the state that only the snapshot
-            // stores.
-            var result = machine.apply(entry, time.nanos(), time.unixNanos());
-            if (result instanceof ApplyResult.ConfChangeApplied(var change, var _)) {
-                conf = conf.with(change);
-            } else if (result instanceof ApplyResult.ConfChangeV2Applied(var change)) {
-                conf = conf.with(change);
-            }
-        }
+        // The backend already contains these entries. Applying them rebuilds the state that only the snapshot stores.
+        var conf = new RecoveredEntries(previous, wal.reader()).applyTo(machine, environment.time());
         var lastState = ForceNewCluster.lastState(previous);
         var meta = new SnapshotMeta(machine.backend().consistentIndex(), lastState.term(), conf);
         snapshots.save(new Snapshot(meta, machine.saveV2Store()));

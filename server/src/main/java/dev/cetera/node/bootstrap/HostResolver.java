@@ -1,6 +1,7 @@
 package dev.cetera.node.bootstrap;
 
 import dev.cetera.cluster.PeerUrls;
+import dev.cetera.endpoint.Ipv6Zones;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
 import java.net.InetAddress;
@@ -56,7 +57,7 @@ public final class HostResolver implements UnaryOperator<String> {
 
     private static boolean isAddress(String host) {
         try {
-            return InetAddress.ofLiteral(host) != null;
+            return InetAddress.ofLiteral(Ipv6Zones.withoutZone(host)) != null;
         } catch (IllegalArgumentException e) {
             return false;
         }

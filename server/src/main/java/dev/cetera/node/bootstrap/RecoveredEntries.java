@@ -1,5 +1,9 @@
 package dev.cetera.node.bootstrap;
 
+import dev.cetera.apply.ApplyResult;
+import dev.cetera.apply.StateMachine;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.RecoveredState;
 import dev.cetera.wal.EntryReader;
@@ -39,5 +43,19 @@ final class RecoveredEntries {
         }
         nextIndex++;
         return batch.next();
+    }
+
+    /// Applies all entries, and returns raft's configuration after them.
+    ConfState applyTo(StateMachine machine, TimeSource time) throws IOException {
+        var conf = recovered.snapshot().conf();
+        for (var entry = next(); entry != null; entry = next()) {
+            switch (machine.apply(entry, time.nanos(), time.unixNanos())) {
+                case ApplyResult.ConfChangeApplied(var change, var _) -> conf = conf.with(change);
+                case ApplyResult.ConfChangeV2Applied(var change) -> conf = conf.with(change);
+                case ApplyResult.DiskFull(var cause) -> throw new IOException(cause);
+                default -> {}
+            }
+        }
+        return conf;
     }
 }

@@ -15,6 +15,7 @@ import dev.cetera.node.raft.ConfChangeResult;
 import dev.cetera.node.raft.LinearizableReads;
 import dev.cetera.node.raft.Proposer;
 import dev.cetera.node.raft.RaftLoop;
+import dev.cetera.node.raft.RaftState;
 import dev.cetera.node.snapshot.ReceivedDatabases;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.node.task.BackgroundTasks;
@@ -24,11 +25,9 @@ import dev.cetera.raft.Message.InstallSnapshot;
 import dev.cetera.raft.Role;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
-import dev.cetera.raft.Status;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Dispatches the effects of applied entries to the rest of the member. Confined to the "apply" loop.
@@ -38,7 +37,7 @@ record ApplyEffects(
         TimeSource time,
         long memberId,
         StateMachine machine,
-        Supplier<Status> status,
+        RaftState raft,
         BooleanSupplier hasBacklog,
         List<Member> remotes,
         LinearizableReads reads,
@@ -52,8 +51,8 @@ record ApplyEffects(
     @Override
     public void applied(long index) {
         var applied = new RaftLoop.Input.Applied(index);
-        if (status.get().leader() == 0 || hasBacklog.getAsBoolean()) {
-            loops.raft(applied); // wake the raft loop: it may campaign now, or deliver more entries
+        if (raft.status().leader() == 0 || hasBacklog.getAsBoolean() || raft.awaitsTermStart()) {
+            loops.raft(applied); // wake the raft loop: it may campaign, deliver more entries or repeat proposals
         } else {
             loops.raftWithoutWakeup(applied);
         }
@@ -93,8 +92,13 @@ record ApplyEffects(
 
     @Override
     public boolean isLeaderOfTerm(long term) {
-        var raftStatus = status.get();
+        var raftStatus = raft.status();
         return raftStatus.role() == Role.LEADER && raftStatus.term() == term;
+    }
+
+    @Override
+    public boolean wasElectedEarly() {
+        return raft.followsForgottenLeader();
     }
 
     @Override

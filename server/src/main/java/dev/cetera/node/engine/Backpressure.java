@@ -67,7 +67,12 @@ final class Backpressure {
 
     /// Returns whether writes are rejected at once. While the backend is behind but has disk space, they are delayed.
     boolean isBehind() {
-        return (isDiskFull() && isBackendBehind()) || raft.status().commit() - applied.index() > MAX_APPLY_GAP;
+        return isOutOfDiskSpace() || raft.status().commit() - applied.index() > MAX_APPLY_GAP;
+    }
+
+    /// Returns whether a full disk stops all writes, because no more changes fit in memory.
+    boolean isOutOfDiskSpace() {
+        return isDiskFull() && isBackendBehind();
     }
 
     /// Returns whether too many changes await a backend commit or an index flush. Both continue regardless, so the

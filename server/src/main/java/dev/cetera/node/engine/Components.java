@@ -9,6 +9,8 @@ import dev.cetera.node.apply.MembershipLogger;
 import dev.cetera.node.apply.RemovalHandler;
 import dev.cetera.node.apply.SnapshotInstaller;
 import dev.cetera.node.bootstrap.Bootstrap;
+import dev.cetera.node.failover.Failover;
+import dev.cetera.node.integrity.DivergenceCheck;
 import dev.cetera.node.join.SuccessorCheck;
 import dev.cetera.node.raft.InboundMessageFilter;
 import dev.cetera.node.raft.LeaderTransfers;
@@ -22,6 +24,7 @@ import dev.cetera.node.raft.UnappliedBytes;
 import dev.cetera.node.raft.WalReader;
 import dev.cetera.node.raft.WalWriter;
 import dev.cetera.node.release.PeerReleases;
+import dev.cetera.node.release.ReleaseUpgrader;
 import dev.cetera.node.snapshot.LogRetention;
 import dev.cetera.node.snapshot.PendingSnapshots;
 import dev.cetera.node.snapshot.ReceivedDatabases;
@@ -31,8 +34,6 @@ import dev.cetera.node.snapshot.WalRetention;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.task.BackgroundTasks;
-import dev.cetera.node.task.DivergenceCheck;
-import dev.cetera.node.task.ReleaseUpgrader;
 import dev.cetera.raft.Raft;
 import dev.cetera.raft.RaftConfig;
 import dev.cetera.wal.Wal;
@@ -68,6 +69,7 @@ final class Components {
     final BackgroundTasks tasks;
     final RemovalHandler removalHandler;
     final RaftLoop raftLoop;
+    final Failover failover;
     final WalWriter walWriter;
 
     Components(MemberConfig config, Bootstrap.Result result, NodeEnvironment environment, Shutdown shutdown) {
@@ -171,12 +173,21 @@ final class Components {
                 raftState,
                 applied,
                 () -> readiness.readyVersion(walEffects.newestSnapshot().index(), raftState.firstIndex()),
+                backpressure::isOutOfDiskSpace,
                 divergenceCheck);
 
         // Proposals and background tasks
         requestIds = new RequestIdGenerator(memberId, time.unixNanos() / 1_000_000);
         proposer = new Proposer(
-                config, memberId, time, requestIds, machine, loops::raft, backpressure::isBehind, state::usableVersion);
+                config,
+                memberId,
+                time,
+                requestIds,
+                machine,
+                loops::raft,
+                backpressure::isBehind,
+                backpressure::isOutOfDiskSpace,
+                state::usableVersion);
         timeoutClassifier =
                 new TimeoutClassifier(memberId, transport, members::current, state::status, config.electionNanos());
         sortMemory = new SortMemory(machine.responseBudget(), limits.state().sortBytes(), time, timeoutNanos);
@@ -188,12 +199,19 @@ final class Components {
                 machine,
                 state::status,
                 proposer,
-                consensus::linearize,
+                consensus,
                 peerReleases,
                 reports,
                 environment);
         var successorCheck = new SuccessorCheck(config, memberId, result.clusterId(), environment, shutdown::fail);
         removalHandler = new RemovalHandler(() -> successorCheck.onRemoved(members.current()));
+
+        failover = new Failover(
+                memberId,
+                config,
+                environment,
+                () -> tasks.isPublished() && state.divergence() == null && !backpressure.isBehind());
+        machine.backend().setCommitBarrier(failover.barrier());
 
         // The handlers of the loops
         var raftEffects = new RaftEffects(
@@ -202,6 +220,8 @@ final class Components {
                 raft,
                 raftState,
                 raftEffects,
+                failover,
+                proposer.requests(),
                 inboundFilter,
                 backpressure::writesMustWait,
                 reads,
@@ -216,7 +236,7 @@ final class Components {
                 time,
                 memberId,
                 machine,
-                state::status,
+                raftState,
                 unapplied::hasBacklog,
                 result.remotes(),
                 reads,
@@ -250,6 +270,8 @@ final class Components {
                 time);
         loops.setHandlers(raftLoop, walWriter, applier, committer, walReader);
         shutdown.onStop(proposer::close, reads::close, tasks::close, transfers::close, sortMemory::close);
+        shutdown.onStop(failover.availability()::close);
+        shutdown.onFailure(failover.barrier()::abort);
         loops.all().forEach(loop -> shutdown.onFailure(loop::requestStop));
     }
 

@@ -4,6 +4,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Callback;
 import dev.cetera.node.apply.AppliedState;
+import dev.cetera.node.lease.Leadership;
 import dev.cetera.node.raft.LeaderTransfers;
 import dev.cetera.node.raft.LinearizableReads;
 import dev.cetera.node.raft.RaftLoop;
@@ -11,7 +12,7 @@ import dev.cetera.node.raft.RaftState;
 import dev.cetera.raft.Role;
 
 /// The requests to raft that append no entry: linearizable reads and changes of leadership. Thread-safe.
-public final class Consensus {
+public final class Consensus implements Leadership {
     private final RaftState raft;
     private final AppliedState applied;
     private final LinearizableReads reads;
@@ -42,15 +43,50 @@ public final class Consensus {
 
     /// Completes with an applied index once every write acknowledged before this call is readable locally. The
     /// callback runs on the calling thread if that already holds, and otherwise on the executor for reads.
+    @Override
     public void linearize(Callback<Long> callback) {
         if (shutdown.isStopping()) {
             callback.onError(Refusal.STOPPED);
         } else if (raft.isSoleLeader()) {
             // No other member can commit, and every acknowledged write has already been applied.
             callback.onSuccess(applied.index());
-        } else if (reads.await(callback, time.nanos() + timeoutNanos)) {
+        } else {
+            awaitCommitted(callback);
+        }
+    }
+
+    @Override
+    public void awaitCommitted(Callback<Long> callback) {
+        if (reads.await(callback, time.nanos() + timeoutNanos)) {
             loops.raft(new RaftLoop.Input.ReadRound());
         }
+    }
+
+    @Override
+    public void confirmLeader(Callback<Long> callback) {
+        if (shutdown.isStopping()) {
+            callback.onError(Refusal.STOPPED);
+        } else if (raft.isSoleLeader()) {
+            callback.onSuccess(raft.status().commit());
+        } else if (reads.awaitConfirmation(callback, time.nanos() + timeoutNanos)) {
+            loops.raft(new RaftLoop.Input.ReadRound());
+        }
+    }
+
+    @Override
+    public boolean isLeaderOf(long term) {
+        var status = raft.status();
+        return status.role() == Role.LEADER && status.term() == term;
+    }
+
+    @Override
+    public boolean isQuorumWith(long memberId) {
+        return raft.confState().isQuorum(raft.status().id(), memberId);
+    }
+
+    @Override
+    public boolean hasUnappliedRevocation(long leaseId) {
+        return raft.lastRevocationIndex(leaseId) > applied.index();
     }
 
     /// Transfers leadership to another voter.

@@ -11,6 +11,7 @@ import dev.cetera.node.SortMemory;
 import dev.cetera.node.apply.Committer;
 import dev.cetera.node.apply.MembershipLogger;
 import dev.cetera.node.bootstrap.Bootstrap;
+import dev.cetera.node.failover.Failover;
 import dev.cetera.node.raft.Proposer;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
@@ -148,6 +149,10 @@ public final class Engine {
         return components.tasks;
     }
 
+    public Failover failover() {
+        return components.failover;
+    }
+
     public Timers timers() {
         return timers;
     }
@@ -191,6 +196,7 @@ public final class Engine {
     public void attach(HeapPool pool) {
         components.backpressure.attach(pool);
         machine().memory().attach(pool);
+        machine().store().pins().attach(pool);
         machine().responseBudget().attach(pool);
     }
 
@@ -231,7 +237,7 @@ public final class Engine {
         shutdown().markStopping();
         components.receivedDatabases.close();
         try (var _ = wal) {
-            if (!shutdown().hasFailed()) {
+            if (!shutdown().hasFailed() && !failover().barrier().isAhead(state().appliedIndex())) {
                 commitOnClose();
             }
         } finally {

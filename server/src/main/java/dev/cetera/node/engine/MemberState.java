@@ -6,11 +6,11 @@ import dev.cetera.config.ReleaseDefaults;
 import dev.cetera.node.Progress;
 import dev.cetera.node.apply.AppliedState;
 import dev.cetera.node.bootstrap.Bootstrap;
+import dev.cetera.node.integrity.DivergenceCheck;
 import dev.cetera.node.raft.RaftState;
 import dev.cetera.node.release.PeerReleases;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.PeerClient;
-import dev.cetera.node.task.DivergenceCheck;
 import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Status;
 import dev.cetera.version.Feature;
@@ -18,6 +18,7 @@ import dev.cetera.version.PresentedRelease;
 import dev.cetera.version.Version;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,7 @@ public final class MemberState {
     private final RaftState raft;
     private final AppliedState applied;
     private final Supplier<@Nullable Version> readyVersion;
+    private final BooleanSupplier isOutOfDiskSpace;
     private final DivergenceCheck divergenceCheck;
     private final AtomicLong slowCallNanos;
 
@@ -43,6 +45,7 @@ public final class MemberState {
             RaftState raft,
             AppliedState applied,
             Supplier<@Nullable Version> readyVersion,
+            BooleanSupplier isOutOfDiskSpace,
             DivergenceCheck divergenceCheck) {
         this.config = config;
         this.memberId = result.memberId();
@@ -53,6 +56,7 @@ public final class MemberState {
         this.raft = raft;
         this.applied = applied;
         this.readyVersion = readyVersion;
+        this.isOutOfDiskSpace = isOutOfDiskSpace;
         this.divergenceCheck = divergenceCheck;
         var threshold = new AtomicLong(new ReleaseDefaults(config.settings(), release.get()).slowCallNanos());
         release.onChange(next -> threshold.set(new ReleaseDefaults(config.settings(), next).slowCallNanos()));
@@ -102,8 +106,17 @@ public final class MemberState {
         return applied.index();
     }
 
+    public long appliedTerm() {
+        return applied.term();
+    }
+
     public Progress progress() {
         return applied.progress();
+    }
+
+    /// See [dev.cetera.node.Node#diskError].
+    public @Nullable String diskError() {
+        return isOutOfDiskSpace.getAsBoolean() ? "the disk of the data directory is full" : null;
     }
 
     // Releases

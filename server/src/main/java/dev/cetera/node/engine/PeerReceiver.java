@@ -45,6 +45,9 @@ final class PeerReceiver implements RaftReceiver {
 
     @Override
     public boolean receive(Message message) {
+        if (message instanceof Message.Append append) {
+            components.failover.onLeaderCommit(append.commit());
+        }
         // A snapshot is accepted only together with its database.
         if (shutdown.isStopping() || message instanceof InstallSnapshot || !components.inboundFilter.admit(message)) {
             return false;
@@ -52,7 +55,11 @@ final class PeerReceiver implements RaftReceiver {
         if (message instanceof Message.Append append) {
             components.replayProgress.leaderCommitted(append.commit());
         }
-        loops.raft(new RaftLoop.Input.Received(message));
+        if (message instanceof Message.Health) {
+            loops.raftWithoutWakeup(new RaftLoop.Input.Received(message)); // evaluated at the next tick
+        } else {
+            loops.raft(new RaftLoop.Input.Received(message));
+        }
         return true;
     }
 
@@ -64,6 +71,16 @@ final class PeerReceiver implements RaftReceiver {
     @Override
     public void unreachable(long member) {
         loops.raft(new RaftLoop.Input.Unreachable(member));
+    }
+
+    @Override
+    public void disconnected(long member) {
+        loops.raft(new RaftLoop.Input.Disconnected(member));
+    }
+
+    @Override
+    public boolean supportsFailover() {
+        return components.failover.isEnabled();
     }
 
     @Override

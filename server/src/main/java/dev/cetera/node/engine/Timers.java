@@ -61,6 +61,7 @@ public final class Timers {
         }
         components.removalHandler.check(now, state.status().role() == Role.LEADER);
         components.tasks.tick(now);
+        components.failover.availability().tick(now); // last, so that a stream that requires a leader gets etcd's error
     }
 
     private int initialTicks(long now) {

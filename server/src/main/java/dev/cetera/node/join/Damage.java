@@ -4,6 +4,7 @@ import dev.cetera.cluster.Member;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.OpenMode;
+import dev.cetera.logs.Log;
 import dev.cetera.node.StartException;
 import dev.cetera.node.bootstrap.AutopilotFile;
 import dev.cetera.node.bootstrap.Replacements;
@@ -16,6 +17,9 @@ import java.util.List;
 
 /// Recognizes the failures that replacing a member repairs, and moves its directory aside. Stateless.
 public final class Damage {
+    /// Ends the stored reason for a directory that is intact, and whose member has a successor.
+    static final String REPLACED = " has replaced; a start may have lacked this volume";
+
     private static final int COPY_BYTES = 1 << 20;
     private static final int MAX_REPLACEMENTS = 4;
 
@@ -104,6 +108,7 @@ public final class Damage {
     static void setAside(Disk disk, MemberConfig config, long unixNanos) throws IOException {
         var copyPath = copyDir(config);
         int count = Replacements.read(disk, copyPath, unixNanos).count();
+        keepIfIntact(disk, config, unixNanos);
         deleteTree(disk, copyPath);
         deleteTree(disk, config.indexDir());
         new Replacements(count + 1, unixNanos).write(disk, config.memberDir());
@@ -116,6 +121,21 @@ public final class Damage {
         disk.rename(config.memberDir(), copyPath);
         disk.syncDirectory(config.dataDir().resolve("damaged"));
         disk.syncDirectory(config.dataDir());
+    }
+
+    /// Moves an intact directory from [#copyDir] to a place where nothing deletes it. A recovery may have removed its
+    /// member, and it may then hold the only copy of some writes.
+    static void keepIfIntact(Disk disk, MemberConfig config, long unixNanos) throws IOException {
+        if (AutopilotFile.read(disk, copyDir(config)).damage().endsWith(REPLACED)) {
+            var kept = config.dataDir().resolve("replaced-" + unixNanos / 1_000_000);
+            disk.rename(config.dataDir().resolve("damaged"), kept);
+            disk.syncDirectory(config.dataDir());
+            Log.of("autopilot")
+                    .warning(
+                            "the former member's data is kept in " + kept
+                                    + ". After a recovery it may hold writes that the cluster has lost: to read them, restore its"
+                                    + " member/snap/db with 'ceteractl snapshot restore --skip-hash-check'. Otherwise delete it");
+        }
     }
 
     /// Copies and then deletes the files, because a dedicated WAL directory may be a mount point.

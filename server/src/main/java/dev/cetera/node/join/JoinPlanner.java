@@ -185,6 +185,10 @@ record JoinPlanner(
                         + MemberId.text(added.get().id()));
             }
         }
+        var obstacle = VoterReachability.obstacle(running, contacts, identity.peerUrls());
+        if (!obstacle.isEmpty()) {
+            return new Wait(obstacle);
+        }
         return new SendJoinRequest(autopilotContacts, view, release, hasLeader);
     }
 

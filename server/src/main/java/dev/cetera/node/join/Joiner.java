@@ -372,6 +372,7 @@ public final class Joiner {
                         + MemberId.text(plan.cluster().clusterId()) + " has added");
         directory.join(plan.id(), plan.cluster().clusterId(), plan.release());
         finish(members);
+        Damage.keepIfIntact(disk, config, environment.time().unixNanos());
     }
 
     /// Deletes the ID from the file, so that it cannot be used again if only the WAL is lost.

@@ -5,6 +5,7 @@ import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Membership;
 import dev.cetera.config.MemberSetting;
+import dev.cetera.logs.Log;
 import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.StartException;
 import dev.cetera.node.bootstrap.ClusterHistory;
@@ -16,7 +17,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /// Decides how a removed member ends. If its cluster lists its name and peer URL under a later ID, it has not left: it
-/// was replaced while its directory was missing. That directory counts as damaged, so that the member replaces its
+/// was replaced while its directory was missing. That directory is moved aside and kept, and the member replaces its
 /// successor. Immutable.
 ///
 /// @param onFailure stops the member with a failure
@@ -36,7 +37,7 @@ public record SuccessorCheck(
         if (config.settings().get(MemberSetting.AUTOPILOT)) {
             query(localMembership, MAX_ROUNDS);
         } else {
-            environment.onRemoved().run();
+            exit();
         }
     }
 
@@ -67,12 +68,22 @@ public record SuccessorCheck(
         if (successor.isPresent()) {
             onFailure.accept(StartException.damaged(config.memberDir() + " is that of member " + MemberId.text(memberId)
                     + ", which member " + MemberId.text(successor.get().id())
-                    + " has replaced; a start may have lacked this volume"));
+                    + Damage.REPLACED));
         } else if (listedMembers.isEmpty() && remainingRounds > 1) {
             query(localMembership, remainingRounds - 1);
         } else {
-            environment.onRemoved().run();
+            exit();
         }
+    }
+
+    private void exit() {
+        Log.of("etcdserver")
+                .warning("if a recovery has removed this member, " + config.memberDir()
+                        + " may hold writes that the cluster has lost. To rejoin, move it"
+                        + (config.walDir() == null ? "" : " and " + config.effectiveWalDir())
+                        + " to a safe place, and start the member"
+                        + (config.settings().get(MemberSetting.AUTOPILOT) ? "" : " after 'member add'"));
+        environment.onRemoved().run();
     }
 
     /// A peer that lags may still list this member, or its predecessor.

@@ -4,6 +4,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Membership;
 import dev.cetera.node.Callback;
+import dev.cetera.node.ForwarderTerm;
 import dev.cetera.raft.Status;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -63,6 +64,11 @@ public final class LeaderForwarder {
         this.canServeLocally = canServeLocally;
         this.status = status;
         this.members = members;
+    }
+
+    /// Returns this member's current term. Raft publishes a term before it sends any message of it.
+    ForwarderTerm term() {
+        return new ForwarderTerm(memberId, status.get().term());
     }
 
     public <T> void forward(Request<T> request) {

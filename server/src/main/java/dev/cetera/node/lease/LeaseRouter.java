@@ -46,7 +46,7 @@ public final class LeaseRouter {
 
     private void renew(long leaseId, Callback<Long> callback, long deadlineNanos) {
         var forwardRequest = new LeaderForwarder.Request<>(
-                leader -> peerClient.renew(leader, leaseId),
+                leader -> peerClient.renew(leader, leaseId, forwarder.term()),
                 () -> renew(leaseId, callback, deadlineNanos),
                 callback,
                 deadlineNanos);

@@ -28,6 +28,9 @@ public final class LinearizableReads {
     /// The maximum number of waiting reads; see [PendingProposals#MAX_WAITING].
     static final int MAX_WAITING = 65_536;
 
+    /// Further capacity for [#awaitConfirmation], which reads that wait for a large entry cannot use up.
+    private static final int RESERVED_FOR_CONFIRMATIONS = 16_384;
+
     /// The maximum number of rounds in flight: enough to pipeline requests to the leader, and few enough that reads
     /// are batched.
     static final int MAX_ROUNDS = 8;
@@ -37,7 +40,7 @@ public final class LinearizableReads {
 
     private static final Log LOG = Log.of("etcdserver");
 
-    private record Waiter(Callback<Long> callback, long deadlineNanos) {}
+    private record Waiter(Callback<Long> callback, long deadlineNanos, boolean awaitsApply) {}
 
     private static final class Round {
         final List<Waiter> readers;
@@ -76,16 +79,25 @@ public final class LinearizableReads {
     /// Registers a read. Returns true if it is the first of a new round, in which case the caller must arrange for
     /// [#requestReadIndex] to be called.
     public boolean await(Callback<Long> callback, long deadlineNanos) {
+        return register(new Waiter(callback, deadlineNanos, true), MAX_WAITING);
+    }
+
+    /// Like [#await], but completes as soon as the read index is confirmed, applied or not.
+    public boolean awaitConfirmation(Callback<Long> callback, long deadlineNanos) {
+        return register(new Waiter(callback, deadlineNanos, false), MAX_WAITING + RESERVED_FOR_CONFIRMATIONS);
+    }
+
+    private boolean register(Waiter waiter, int maxWaiting) {
         Refusal refusal;
         synchronized (this) {
-            if (!closed && pendingCount < MAX_WAITING) {
+            if (!closed && pendingCount < maxWaiting) {
                 pendingCount++;
-                nextRoundReaders.add(new Waiter(callback, deadlineNanos));
+                nextRoundReaders.add(waiter);
                 return nextRoundReaders.size() == 1;
             }
             refusal = closed ? Refusal.STOPPED : Refusal.TOO_MANY_REQUESTS;
         }
-        callback.onError(refusal);
+        waiter.callback().onError(refusal);
         return false;
     }
 
@@ -132,6 +144,7 @@ public final class LinearizableReads {
     /// Handles a ReadIndex response. The reads of that round and all earlier rounds may proceed once `index` is
     /// applied.
     void confirm(long requestId, long index) {
+        var confirmations = new ArrayList<Waiter>();
         List<ConfirmedRound> ready;
         synchronized (this) {
             var round = byId.get(requestId);
@@ -145,8 +158,14 @@ public final class LinearizableReads {
                 readers.addAll(oldest.readers);
                 removeRound(oldest);
             } while (oldest != round);
-            confirmed.add(new ConfirmedRound(index, readers));
+            readers.removeIf(waiter -> !waiter.awaitsApply() && confirmations.add(waiter));
+            if (!readers.isEmpty()) {
+                confirmed.add(new ConfirmedRound(index, readers));
+            }
             ready = pollApplied();
+        }
+        if (!confirmations.isEmpty()) {
+            complete(new ConfirmedRound(index, confirmations));
         }
         ready.forEach(this::complete);
     }

@@ -4,7 +4,9 @@ import dev.cetera.api.Refusal;
 import dev.cetera.heap.HeapPlan;
 import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.node.Callback;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -31,9 +33,16 @@ public final class PendingProposals<T> {
     /// A waiting client, with its start time and deadline.
     ///
     /// @param term the term in which raft appended or forwarded the proposal; 0 until then
-    public record Waiter<T>(Callback<T> callback, int bytes, long startedNanos, long deadlineNanos, AtomicLong term) {
+    /// @param repetition null if the request is never proposed again
+    public record Waiter<T>(
+            Callback<T> callback,
+            int bytes,
+            long startedNanos,
+            long deadlineNanos,
+            AtomicLong term,
+            @Nullable Repetition repetition) {
         public Waiter(Callback<T> callback, int bytes, long startedNanos, long deadlineNanos) {
-            this(callback, bytes, startedNanos, deadlineNanos, new AtomicLong());
+            this(callback, bytes, startedNanos, deadlineNanos, new AtomicLong(), null);
         }
     }
 
@@ -125,7 +134,8 @@ public final class PendingProposals<T> {
                         previous.bytes(),
                         previous.startedNanos(),
                         previous.startedNanos() + timeoutNanos,
-                        previous.term()));
+                        previous.term(),
+                        previous.repetition()));
     }
 
     /// Completes a held waiter.
@@ -175,12 +185,57 @@ public final class PendingProposals<T> {
         return waiter != null;
     }
 
-    /// Reports the times of a traced proposal, before its response.
+    /// Reports that a request was applied, before its response, which may be delayed.
     public void onApplied(long id, long index, long startNanos, long endNanos) {
         var waiter = waiters.get(id);
+        if (waiter != null && waiter.repetition() != null) {
+            waiter.repetition().fenceTerm = 0;
+        }
         if (waiter != null && waiter.callback() instanceof TimedProposal<T> timed) {
             timed.onApplied(index, startNanos, endNanos);
         }
+    }
+
+    /// Records that a request is about to be proposed with a fence.
+    ///
+    /// @return false if it is not one that may be proposed again
+    boolean fence(long id, long term) {
+        var waiter = waiters.get(id);
+        if (waiter == null || waiter.repetition() == null) {
+            return false;
+        }
+        waiter.repetition().fenceTerm = term;
+        return true;
+    }
+
+    /// Records that any submitted request may be part of a snapshot, whose entries this member does not apply.
+    void forgetFences() {
+        for (var waiter : waiters.values()) {
+            if (waiter.repetition() != null) {
+                waiter.repetition().fenceTerm = 0;
+            }
+        }
+    }
+
+    /// Returns the proposals that can no longer be committed, in their original order, and marks them as not submitted.
+    ///
+    /// @param appliedTerm the term of an applied entry
+    List<RaftLoop.Input.Propose> takeLost(long appliedTerm) {
+        var lost = new ArrayList<RaftLoop.Input.Propose>();
+        for (var waiter : waiters.values()) {
+            var repetition = waiter.repetition();
+            long fenceTerm = repetition == null ? 0 : repetition.fenceTerm;
+            if (repetition != null
+                    && fenceTerm != 0
+                    && fenceTerm < appliedTerm
+                    && !repetition.isCancelled.getAsBoolean()) {
+                repetition.fenceTerm = 0;
+                waiter.term().set(0);
+                lost.add(repetition.proposal);
+            }
+        }
+        lost.sort(Comparator.comparingLong(RaftLoop.Input.Propose::requestId));
+        return lost;
     }
 
     /// Fails the proposals that were submitted before `term`. Their outcome is unknown, because a delayed message

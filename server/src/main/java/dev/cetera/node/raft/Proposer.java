@@ -23,14 +23,16 @@ import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import dev.cetera.wal.Wal;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/// Proposes requests to raft and tracks the clients that wait for them. Each request is proposed at most once: if its
-/// outcome is unknown, it times out and is not retried.
+/// Proposes requests to raft and tracks the clients that wait for them. A request is proposed again only with
+/// proof that it was not committed. If its outcome is unknown, it times out.
 ///
 /// Thread-safe.
 public final class Proposer {
@@ -43,6 +45,7 @@ public final class Proposer {
     private final Consumer<RaftLoop.Input.Propose> directQueue;
     private final Consumer<RaftLoop.Input.Propose> throttledQueue;
     private final BooleanSupplier isBehind;
+    private final BooleanSupplier isOutOfDiskSpace;
     private final Supplier<Version> usableVersion;
     private final GrowthAdmission growth;
     private final RefusalLog backlogRefusals;
@@ -55,6 +58,7 @@ public final class Proposer {
     ///
     /// @param raft receives the proposals
     /// @param isBehind returns whether this member's backlog is too large, and will not drain soon
+    /// @param isOutOfDiskSpace returns whether a full disk is the reason for that
     /// @param usableVersion returns the version whose features may be proposed
     public Proposer(
             MemberConfig config,
@@ -64,6 +68,7 @@ public final class Proposer {
             StateMachine machine,
             Consumer<RaftLoop.Input> raft,
             BooleanSupplier isBehind,
+            BooleanSupplier isOutOfDiskSpace,
             Supplier<Version> usableVersion) {
         this.usableVersion = usableVersion;
         this.config = config;
@@ -75,6 +80,7 @@ public final class Proposer {
         this.directQueue = raft::accept;
         this.throttledQueue = proposal -> raft.accept(new RaftLoop.Input.ThrottledWrite(proposal));
         this.isBehind = isBehind;
+        this.isOutOfDiskSpace = isOutOfDiskSpace;
         this.growth = new GrowthAdmission(machine, time);
         this.backlogRefusals = new RefusalLog(
                 "writes that wait for a quorum or the disk", "check both, or write less at once", time::nanos);
@@ -119,16 +125,29 @@ public final class Proposer {
     ///
     /// @param requiredTerm the term that this member must lead when raft receives the request; 0 for any leader
     public void propose(InternalRaftRequest.Builder request, long requiredTerm, Callback<Outcome<?>> callback) {
-        propose(request, new Caller.Member().toAuthInfo(machine.authStore().current()), requiredTerm, callback);
+        propose(request, new Caller.Member().toAuthInfo(machine.authStore().current()), requiredTerm, null, callback);
     }
 
     /// Proposes a request on behalf of a user.
     public void propose(InternalRaftRequest.Builder request, AuthInfo authInfo, Callback<Outcome<?>> callback) {
-        propose(request, authInfo, 0, callback);
+        propose(request, authInfo, 0, null, callback);
+    }
+
+    /// Proposes a user's request, and proposes it again if a change of leader loses it before its call is cancelled.
+    public void proposeRepeatable(
+            InternalRaftRequest.Builder request,
+            AuthInfo authInfo,
+            BooleanSupplier isCancelled,
+            Callback<Outcome<?>> callback) {
+        propose(request, authInfo, 0, isCancelled, callback);
     }
 
     private void propose(
-            InternalRaftRequest.Builder request, AuthInfo authInfo, long requiredTerm, Callback<Outcome<?>> callback) {
+            InternalRaftRequest.Builder request,
+            AuthInfo authInfo,
+            long requiredTerm,
+            @Nullable BooleanSupplier isCancelled,
+            Callback<Outcome<?>> callback) {
         var unsupported = new Capabilities(usableVersion.get()).check(request);
         if (unsupported != null) {
             callback.onError(unsupported);
@@ -170,6 +189,7 @@ public final class Proposer {
                 id,
                 withId.toByteArray(),
                 requiredTerm,
+                isCancelled,
                 growth.releaseOnComplete(growthBytes, callback));
     }
 
@@ -185,7 +205,7 @@ public final class Proposer {
         long id = requestIds.next();
         request.setHeader(RequestHeader.newBuilder().setID(id));
         Members.addV2Form(request, machine.members().current().version());
-        submit(directQueue, requests, id, request.build().toByteArray(), requiredTerm, callback);
+        submit(directQueue, requests, id, request.build().toByteArray(), requiredTerm, null, callback);
     }
 
     private <T> void submit(
@@ -194,17 +214,24 @@ public final class Proposer {
             long id,
             byte[] data,
             long requiredTerm,
+            @Nullable BooleanSupplier isCancelled,
             Callback<T> callback) {
         var stageListener = StageListener.current();
-        var waiter = newWaiter(
+        long now = time.nanos();
+        var proposal = new RaftLoop.Input.Propose(id, data, requiredTerm, now + config.requestTimeoutNanos());
+        var waiter = new PendingProposals.Waiter<>(
                 stageListener == null ? callback : new TimedProposal<>(callback, stageListener, time, syncs),
-                data.length);
+                data.length,
+                now,
+                proposal.deadlineNanos(),
+                new AtomicLong(),
+                isCancelled == null ? null : new Repetition(proposal, isCancelled));
         var refusal = pending.register(id, waiter);
         if (refusal != null) {
             fail(callback, refusal);
             return;
         }
-        route.accept(new RaftLoop.Input.Propose(id, data, requiredTerm, waiter.deadlineNanos()));
+        route.accept(proposal);
     }
 
     private <T> PendingProposals.Waiter<T> newWaiter(Callback<T> callback, int bytes) {
@@ -234,6 +261,7 @@ public final class Proposer {
                         id,
                         withId.toByteArray(),
                         0,
+                        null,
                         growth.releaseOnComplete(growthBytes, callback));
             }
         }
@@ -291,7 +319,9 @@ public final class Proposer {
     }
 
     private void fail(Callback<?> callback, Refusal refusal) {
-        if (refusal == Refusal.TOO_MANY_REQUESTS) {
+        if (refusal == Refusal.TOO_MANY_REQUESTS && isOutOfDiskSpace.getAsBoolean()) {
+            backlogRefusals.recordDiskFull(config.memberDir());
+        } else if (refusal == Refusal.TOO_MANY_REQUESTS) {
             backlogRefusals.recordRefusal(requests.bytes(), PendingProposals.MAX_WAITING_BYTES);
         }
         callback.onError(refusal);

@@ -5,6 +5,7 @@ import dev.cetera.cluster.MemberId;
 import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
+import dev.cetera.node.failover.Failover;
 import dev.cetera.node.snapshot.LogRetention;
 import dev.cetera.node.snapshot.ReceivedDatabases;
 import dev.cetera.node.spi.MemberConfig;
@@ -53,6 +54,9 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
         record SnapshotReceived(Message.InstallSnapshot message) implements Input {}
 
         record Unreachable(long member) implements Input {}
+
+        /// See [dev.cetera.node.spi.RaftReceiver#disconnected].
+        record Disconnected(long member) implements Input {}
 
         record SnapshotDelivered(long member, boolean delivered) implements Input {}
 
@@ -142,6 +146,8 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
     private final Raft raft;
     private final RaftState state;
     private final Effects effects;
+    private final Failover failover;
+    private final PendingProposals<?> requests;
     private final InboundMessageFilter inboundFilter;
     private final BooleanSupplier writesMustWait;
     private final LinearizableReads reads;
@@ -180,6 +186,8 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
             Raft raft,
             RaftState state,
             Effects effects,
+            Failover failover,
+            PendingProposals<?> requests,
             InboundMessageFilter inboundFilter,
             BooleanSupplier writesMustWait,
             LinearizableReads reads,
@@ -191,6 +199,8 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
         this.raft = raft;
         this.state = state;
         this.effects = effects;
+        this.failover = failover;
+        this.requests = requests;
         this.inboundFilter = inboundFilter;
         this.writesMustWait = writesMustWait;
         this.reads = reads;
@@ -215,6 +225,7 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
         for (var input : batch) {
             step(input);
         }
+        failover.afterInputs(raft, inboundFilter.isCongested());
         resumeWrites();
         lostLogDetector.check(raft);
         retention.trim(raft);
@@ -259,11 +270,13 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
                 delayedWrites.expire(time.nanos());
                 lostProposalDetector.tick(raft, effects::abandonBefore);
                 lostLogDetector.tick();
+                failover.tick(raft);
             }
             case Input.Campaign() -> raft.campaign();
             case Input.Received received -> receive(received);
             case Input.SnapshotReceived(var message) -> restore(message);
             case Input.Unreachable(long member) -> raft.reportUnreachable(member);
+            case Input.Disconnected(long member) -> failover.onDisconnected(raft, member);
             case Input.SnapshotDelivered(long member, boolean delivered) -> {
                 if (delivered) {
                     raft.reportSnapshotSent(member);
@@ -296,6 +309,7 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
 
     private void onDurable(Persisted receipt) {
         raft.onPersisted(receipt);
+        failover.onDurable(receipt.sequence());
         while (!pendingWrites.isEmpty() && pendingWrites.element().token().sequence() <= receipt.sequence()) {
             inboundFilter.onDurable(pendingWrites.remove().entries());
         }
@@ -313,8 +327,22 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
 
     private void onApplied(long index) {
         raft.appliedTo(index);
+        state.revocations.onApplied(index);
         while (!unapplied.isEmpty() && unapplied.element().getLast().index() <= index) {
             inboundFilter.onApplied(unapplied.remove());
+        }
+        // While a snapshot is being installed, the log starts after the applied index.
+        if (index >= raft.firstIndex() - 1 && raft.termAt(index) > state.appliedTerm) {
+            state.appliedTerm = raft.termAt(index);
+            repeatLostProposals();
+        }
+    }
+
+    private void repeatLostProposals() {
+        var lost = requests.takeLost(state.appliedTerm);
+        if (!lost.isEmpty()) {
+            failover.onProposedAgain(lost.size(), state.appliedTerm);
+            lost.forEach(this::write);
         }
     }
 
@@ -323,11 +351,15 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
         boolean aheadOfCommit = raft.status().commit() < index;
         stepMessage(message);
         boolean accepted = aheadOfCommit && raft.firstIndex() == index + 1;
+        if (accepted) {
+            requests.forgetFences();
+        }
         effects.receivedDatabaseSettled(
                 index, accepted ? ReceivedDatabases.Disposition.ACCEPTED : ReceivedDatabases.Disposition.IGNORED);
     }
 
     private void receive(Input.Received received) {
+        failover.onMessage(received.message());
         if (received.message() instanceof Message.Propose) {
             write(received);
         } else {
@@ -406,6 +438,8 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
                 var current = raft.status();
                 if (requiredTerm != 0 && (current.role() != Role.LEADER || current.term() != requiredTerm)) {
                     effects.proposalDropped(id, Refusal.NOT_LEADER);
+                } else if (failover.canFence(current.leader()) && requests.fence(id, current.term())) {
+                    reportResult(id, raft.proposeFenced(data));
                 } else {
                     reportResult(id, raft.propose(data));
                 }
@@ -454,10 +488,14 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
     // Ready handling
 
     private void handleReady(Ready ready) {
-        send(ready.messages());
         var write = ready.write();
+        if (write != null && state.status.role() == Role.LEADER) {
+            state.revocations.onAppended(write.entries());
+        }
+        send(ready.messages());
         if (write != null) {
             pendingWrites.add(write);
+            failover.onWrite(write.token().sequence());
             inboundFilter.onQueuedForWal(write.entries());
             var current = raft.status();
             effects.write(soleVoterCommit.adjust(write, current, current.role() == Role.LEADER && isSoleVoter()));
@@ -524,6 +562,7 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
         state.firstIndex = raft.firstIndex();
         state.firstIndexInMemory = raft.firstIndexInMemory();
         state.uncommittedBytes = raft.uncommittedBytes();
+        state.followsForgottenLeader = raft.followsForgottenLeader();
         state.status = current;
         if (current.role() == previous.role()
                 && current.term() == previous.term()
@@ -534,6 +573,7 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
             RaftLogger.votedForItself(current);
         }
         RaftLogger.stateChanged(previous, current);
+        state.revocations.clear(); // after the status was published, which renewals read last
         heartbeatMonitor.reset();
         if (current.leader() != previous.leader() && current.leader() != 0) {
             reads.onLeaderChanged();

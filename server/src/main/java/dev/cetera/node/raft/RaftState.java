@@ -12,6 +12,9 @@ public final class RaftState {
     volatile long firstIndex;
     volatile long firstIndexInMemory;
     volatile long uncommittedBytes;
+    volatile long appliedTerm;
+    volatile boolean followsForgottenLeader;
+    final AppendedRevocations revocations = new AppendedRevocations();
 
     public RaftState(Raft raft) {
         this.status = raft.status();
@@ -36,6 +39,21 @@ public final class RaftState {
     /// Returns the size of the uncommitted data that this member appended as leader.
     public long uncommittedBytes() {
         return uncommittedBytes;
+    }
+
+    /// See [AppendedRevocations#lastIndex].
+    public long lastRevocationIndex(long leaseId) {
+        return revocations.lastIndex(leaseId);
+    }
+
+    /// Returns whether raft has yet to learn that an entry of the current term is applied.
+    public boolean awaitsTermStart() {
+        return appliedTerm < status.term();
+    }
+
+    /// See [Raft#followsForgottenLeader].
+    public boolean followsForgottenLeader() {
+        return followsForgottenLeader;
     }
 
     /// Returns the configuration.

@@ -4,6 +4,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.auth.AuthSnapshot;
 import dev.cetera.auth.Authorization;
+import dev.cetera.node.CallOrigin;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import java.util.function.Function;
@@ -12,7 +13,11 @@ import org.jspecify.annotations.Nullable;
 /// Checks one caller's permissions. While authentication is disabled, everything is allowed.
 ///
 /// Thread-safe: has no state of its own.
-record Authorizer(StateMachine machine, Caller caller) {
+record Authorizer(StateMachine machine, Caller caller, CallOrigin origin) {
+    Authorizer(StateMachine machine, Caller caller) {
+        this(machine, caller, CallOrigin.NONE);
+    }
+
     /// Returns the current auth state.
     AuthSnapshot authSnapshot() {
         return machine.authStore().current();

@@ -2,13 +2,14 @@ package dev.cetera.node.request;
 
 import dev.cetera.mvcc.RangeCursor;
 import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.CallOrigin;
 import dev.cetera.node.Callback;
 import dev.cetera.node.StreamedRange;
 import dev.cetera.schema.KeyValue;
 import java.util.List;
 
 /// A [StreamedRange] that reads from the store. Thread-safe: the underlying cursor has its own lock.
-record BackendRange(RangeCursor cursor, BlockingExecutor executor) implements StreamedRange {
+record BackendRange(RangeCursor cursor, BlockingExecutor executor, CallOrigin origin) implements StreamedRange {
     @Override
     public long kvCount() {
         return cursor.kvCount();
@@ -21,7 +22,10 @@ record BackendRange(RangeCursor cursor, BlockingExecutor executor) implements St
 
     @Override
     public void readNext(long bytes, Callback<List<KeyValue>> callback) {
-        executor.submit(callback, () -> callback.onSuccess(cursor.next(bytes)));
+        executor.continueScan(origin, callback, () -> {
+            var chunk = cursor.next(bytes);
+            return () -> callback.onSuccess(chunk);
+        });
     }
 
     @Override

@@ -6,6 +6,7 @@ import dev.cetera.apply.DeferredResponse;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.RangeCursor;
 import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.CallOrigin;
 import dev.cetera.node.Callback;
 import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.SortMemory;
@@ -20,37 +21,39 @@ import java.util.Objects;
 ///
 /// @param maxInlineBytes the size up to which a result is read at once
 record CursorResponses(SortMemory sortMemory, BlockingExecutor executor, TimeSource time, long maxInlineBytes) {
-    /// Completes a range on this thread, or on a worker if it has to wait.
-    void respondToRange(RangeCursor cursor, Callback<RawRangeResponse> callback) throws IOException {
-        measure(cursor, callback, () -> {
+    /// Measures a range as part of a [BlockingExecutor.Scan], and returns the action that completes it.
+    Runnable respondToRange(CallOrigin origin, RangeCursor cursor, Callback<RawRangeResponse> callback)
+            throws IOException {
+        return measure(origin, cursor, callback, () -> {
             var inlineKvs = cursor.allKvs();
             var part = cursor.parts().getFirst();
             callback.onSuccess(new RawRangeResponse(
                     cursor.revision(),
                     Objects.requireNonNullElse(inlineKvs, List.of()),
-                    inlineKvs == null ? stream(cursor) : null,
+                    inlineKvs == null ? stream(origin, cursor) : null,
                     part.more(),
                     part.count()));
         });
     }
 
-    /// Completes a read-only transaction on this thread, or on a worker if it has to wait.
-    <M extends Message> void respondToRead(
-            DeferredResponse deferred, Class<M> type, Callback<StreamedResponse<M>> callback) throws IOException {
+    /// Like [#respondToRange], for a read-only transaction.
+    <M extends Message> Runnable respondToRead(
+            CallOrigin origin, DeferredResponse deferred, Class<M> type, Callback<StreamedResponse<M>> callback)
+            throws IOException {
         var cursor = deferred.cursor();
-        measure(cursor, callback, () -> {
+        return measure(origin, cursor, callback, () -> {
             var outline = deferred.outline(type);
             var inlineKvs = cursor.allKvs();
             callback.onSuccess(
                     inlineKvs == null
-                            ? new StreamedResponse<>(outline, stream(cursor))
+                            ? new StreamedResponse<>(outline, stream(origin, cursor))
                             : StreamedResponse.complete(outline.fill(inlineKvs)));
         });
     }
 
     /// Completes a write that has been applied, on a worker.
     <M extends Message> void respondToWrite(
-            DeferredResponse deferred, Class<M> type, Callback<StreamedResponse<M>> callback) {
+            CallOrigin origin, DeferredResponse deferred, Class<M> type, Callback<StreamedResponse<M>> callback) {
         var writeCallback = new Callback<StreamedResponse<M>>() {
             @Override
             public void onSuccess(StreamedResponse<M> response) {
@@ -63,30 +66,31 @@ record CursorResponses(SortMemory sortMemory, BlockingExecutor executor, TimeSou
                 callback.onError(refusal == Refusal.TOO_MANY_REQUESTS ? Refusal.ANSWER_TOO_LARGE : refusal);
             }
         };
-        executor.submit(
+        executor.continueScan(
+                origin,
                 withErrorCleanup(deferred.cursor()::close, writeCallback),
-                () -> respondToRead(deferred, type, writeCallback));
+                () -> respondToRead(origin, deferred, type, writeCallback));
     }
 
-    private void measure(RangeCursor cursor, Callback<?> callback, Runnable nextStep) throws IOException {
+    private Runnable measure(CallOrigin origin, RangeCursor cursor, Callback<?> callback, Runnable nextStep)
+            throws IOException {
         long sortBytes = cursor.preferredSortBytes();
         var immediateGrant = sortMemory.tryAcquire(sortBytes);
         if (immediateGrant != null) {
             cursor.measure(maxInlineBytes, immediateGrant.bytes(), immediateGrant.release());
-            nextStep.run();
-            return;
+            return nextStep;
         }
         var closeOnError = withErrorCleanup(cursor::close, callback);
-        sortMemory.acquire(sortBytes, Callback.andThen(closeOnError, grant -> {
-            executor.submit(withErrorCleanup(grant.release(), closeOnError), () -> {
+        return () -> sortMemory.acquire(sortBytes, Callback.andThen(closeOnError, grant -> {
+            executor.continueScan(origin, withErrorCleanup(grant.release(), closeOnError), () -> {
                 cursor.measure(maxInlineBytes, grant.bytes(), grant.release());
-                nextStep.run();
+                return nextStep;
             });
         }));
     }
 
-    private StreamedRange stream(RangeCursor cursor) {
-        return new DeadlineRange(new BackendRange(cursor, executor), time, time.nanos());
+    private StreamedRange stream(CallOrigin origin, RangeCursor cursor) {
+        return new DeadlineRange(new BackendRange(cursor, executor, origin), time, time.nanos());
     }
 
     /// Returns a callback that runs `cleanUp` before it passes on a refusal.

@@ -117,9 +117,15 @@ final class KeyRequests {
         if (refusal != null) {
             callback.onError(refusal);
         } else if (mayBeLarge(request)) {
-            executor.submit(callback, () -> readNow(authorizer, authSnapshot, request, timedRead(callback)));
+            executor.startScan(
+                    authorizer.origin(),
+                    callback,
+                    () -> readNow(authorizer, authSnapshot, request, timedRead(callback)));
         } else {
-            executor.runInline(callback, () -> readNow(authorizer, authSnapshot, request, timedRead(callback)));
+            executor.runInline(
+                    callback,
+                    () -> readNow(authorizer, authSnapshot, request, timedRead(callback))
+                            .run());
         }
     }
 
@@ -141,23 +147,22 @@ final class KeyRequests {
         return !request.getRangeEnd().isEmpty() && !request.getCountOnly();
     }
 
-    private void readNow(
+    private Runnable readNow(
             Authorizer authorizer, AuthSnapshot authSnapshot, RangeRequest request, Callback<RawRangeResponse> callback)
             throws IOException {
         if (returnsMultipleKeys(request)) {
-            readWithCursor(authorizer, authSnapshot, request, callback);
-            return;
+            return readWithCursor(authorizer, authSnapshot, request, callback);
         }
-        switch (machine.read(RangeRequests.spec(request))) {
+        return switch (machine.read(RangeRequests.spec(request))) {
             case Outcome.Success<RangeBatch.Result>(var result)
             when isLarge(result) -> readWithCursor(authorizer, authSnapshot, request, callback);
             case Outcome.Success<RangeBatch.Result>(var result) -> {
                 var response = new RawRangeResponse(result.revision(), result.kvs(), result.more(), result.count());
-                authorizer.recheckAndRespond(
+                yield () -> authorizer.recheckAndRespond(
                         authSnapshot, authorization -> authorization.checkRange(request), callback, response);
             }
-            case Outcome.Refused<RangeBatch.Result>(var refusal) -> callback.onError(refusal);
-        }
+            case Outcome.Refused<RangeBatch.Result>(var refusal) -> () -> callback.onError(refusal);
+        };
     }
 
     /// Returns whether a single key-value must be streamed, so that its response can wait for memory.
@@ -165,18 +170,18 @@ final class KeyRequests {
         return !result.kvs().isEmpty() && result.kvs().getFirst().repeatedFieldBytes() > MAX_INLINE_KEY_VALUE_BYTES;
     }
 
-    private void readWithCursor(
+    private Runnable readWithCursor(
             Authorizer authorizer, AuthSnapshot authSnapshot, RangeRequest request, Callback<RawRangeResponse> callback)
             throws IOException {
-        switch (RangeCursor.open(store, RangeRequests.spec(request))) {
+        return switch (RangeCursor.open(store, RangeRequests.spec(request))) {
             case Outcome.Success<RangeCursor>(var cursor) ->
-                responses.respondToRange(cursor, Callback.andThen(callback, response -> {
+                responses.respondToRange(authorizer.origin(), cursor, Callback.andThen(callback, response -> {
                     var closeOnError = CursorResponses.withErrorCleanup(cursor::close, callback);
                     authorizer.recheckAndRespond(
                             authSnapshot, authorization -> authorization.checkRange(request), closeOnError, response);
                 }));
-            case Outcome.Refused<RangeCursor>(var refusal) -> callback.onError(refusal);
-        }
+            case Outcome.Refused<RangeCursor>(var refusal) -> () -> callback.onError(refusal);
+        };
     }
 
     /// Proposes a delete or a transaction.
@@ -187,7 +192,7 @@ final class KeyRequests {
             Callback<StreamedResponse<M>> callback) {
         requests.propose(authorizer, write, Object.class, Callback.andThen(callback, response -> {
             if (response instanceof DeferredResponse deferred) {
-                responses.respondToWrite(deferred, type, callback);
+                responses.respondToWrite(authorizer.origin(), deferred, type, callback);
             } else {
                 callback.onSuccess(StreamedResponse.complete(type.cast(response)));
             }
@@ -229,18 +234,15 @@ final class KeyRequests {
                 () -> authorizer.authorize(
                         authorization -> authorization.checkTxn(request),
                         callback,
-                        () -> executor.submit(callback, () -> proposeReadable(authorizer, request, callback))));
+                        () -> executor.startScan(
+                                authorizer.origin(), callback, () -> proposeReadable(authorizer, request, callback))));
     }
 
-    private void proposeReadable(
+    private Runnable proposeReadable(
             Authorizer authorizer, TxnRequest request, Callback<StreamedResponse<TxnResponse>> callback)
             throws IOException {
         var refusal = machine.validateRanges(request);
-        if (refusal == null) {
-            propose(authorizer, request, callback);
-        } else {
-            callback.onError(refusal);
-        }
+        return refusal == null ? () -> propose(authorizer, request, callback) : () -> callback.onError(refusal);
     }
 
     private void propose(Authorizer authorizer, TxnRequest request, Callback<StreamedResponse<TxnResponse>> callback) {
@@ -331,11 +333,13 @@ final class KeyRequests {
         authorizer.authorize(
                 authorization -> authorization.checkTxn(request),
                 callback,
-                () -> executor.submit(
-                        callback, () -> readNow(authorizer, authSnapshot, request, startNanos, callback)));
+                () -> executor.startScan(
+                        authorizer.origin(),
+                        callback,
+                        () -> readNow(authorizer, authSnapshot, request, startNanos, callback)));
     }
 
-    private void readNow(
+    private Runnable readNow(
             Authorizer authorizer,
             AuthSnapshot authSnapshot,
             TxnRequest request,
@@ -357,13 +361,13 @@ final class KeyRequests {
                 slowRequests.logSlowTxn(elapsedNanos, request, response);
             }
         });
-        switch (machine.read(request)) {
+        return switch (machine.read(request)) {
             case Outcome.Success<?>(DeferredResponse deferred) ->
-                responses.respondToRead(deferred, TxnResponse.class, responseCallback);
+                responses.respondToRead(authorizer.origin(), deferred, TxnResponse.class, responseCallback);
             case Outcome.Success<?>(var response) ->
-                responseCallback.onSuccess(StreamedResponse.complete((TxnResponse) response));
-            case Outcome.Refused<?>(var refusal) -> callback.onError(refusal);
-        }
+                () -> responseCallback.onSuccess(StreamedResponse.complete((TxnResponse) response));
+            case Outcome.Refused<?>(var refusal) -> () -> callback.onError(refusal);
+        };
     }
 
     void compact(Authorizer authorizer, CompactionRequest request, Callback<CompactionResponse> callback) {

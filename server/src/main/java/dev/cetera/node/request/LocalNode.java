@@ -50,9 +50,12 @@ import dev.cetera.api.etcdserverpb.StatusResponse;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.auth.Authorization;
+import dev.cetera.node.Availability;
 import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.CallOrigin;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
+import dev.cetera.node.ForwarderTerm;
 import dev.cetera.node.JoinCredentials;
 import dev.cetera.node.Node;
 import dev.cetera.node.Progress;
@@ -115,10 +118,11 @@ public final class LocalNode implements Node {
         this.anonymousNode = this;
     }
 
-    private LocalNode(MemberState state, RequestHandlers handlers, Caller caller, LocalNode anonymousNode) {
+    private LocalNode(
+            MemberState state, RequestHandlers handlers, Caller caller, CallOrigin origin, LocalNode anonymousNode) {
         this.state = state;
         this.handlers = handlers;
-        this.authorizer = new Authorizer(state.machine(), caller);
+        this.authorizer = new Authorizer(state.machine(), caller, origin);
         this.anonymousNode = anonymousNode;
     }
 
@@ -128,7 +132,12 @@ public final class LocalNode implements Node {
     public Node asCaller(Caller caller) {
         return caller instanceof Caller.Anonymous
                 ? anonymousNode
-                : new LocalNode(state, handlers, caller, anonymousNode);
+                : new LocalNode(state, handlers, caller, CallOrigin.NONE, anonymousNode);
+    }
+
+    @Override
+    public Node asCaller(Caller caller, CallOrigin origin) {
+        return new LocalNode(state, handlers, caller, origin, anonymousNode);
     }
 
     @Override
@@ -190,6 +199,11 @@ public final class LocalNode implements Node {
     }
 
     @Override
+    public Availability availability() {
+        return handlers.availability();
+    }
+
+    @Override
     public void addNoLeaderListener(Runnable listener) {
         handlers.tasks().noLeaderNotifier().addListener(listener);
     }
@@ -243,6 +257,11 @@ public final class LocalNode implements Node {
     @Override
     public @Nullable String divergence() {
         return state.divergence();
+    }
+
+    @Override
+    public @Nullable String diskError() {
+        return state.diskError();
     }
 
     @Override
@@ -339,8 +358,8 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public void renewAsPrimary(long leaseId, Callback<Long> callback) {
-        handlers.tasks().renewAsPrimary(leaseId, callback);
+    public void renewAsPrimary(long leaseId, ForwarderTerm forwarder, Callback<Long> callback) {
+        handlers.tasks().renewAsPrimary(leaseId, forwarder, callback);
     }
 
     @Override
@@ -475,6 +494,10 @@ public final class LocalNode implements Node {
     @Override
     public void clusterStatus(ClusterStatusRequest request, Callback<ClusterStatusResponse> callback) {
         requireInspectAccess(callback, () -> {
+            if (request.getSelfCheck()) {
+                var _ = handlers.observer().selfCheck().thenAccept(callback::onSuccess);
+                return;
+            }
             var autopilot = autopilot();
             var _ = (autopilot == null ? handlers.observer().status() : autopilot.status())
                     .thenAccept(callback::onSuccess);

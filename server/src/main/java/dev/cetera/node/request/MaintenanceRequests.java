@@ -19,6 +19,7 @@ import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.KvHash;
 import dev.cetera.mvcc.Outcome;
+import dev.cetera.mvcc.ReadPin;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.SnapshotSource;
@@ -118,6 +119,10 @@ final class MaintenanceRequests {
         if (status.leader() == 0) {
             response.addErrors(Refusal.NO_LEADER.text());
         }
+        var diskError = state.diskError();
+        if (diskError != null) {
+            response.addErrors("etcdserver: " + diskError);
+        }
         if (state.divergence() != null) {
             response.addErrors(Refusal.DIVERGED.text());
         }
@@ -148,7 +153,7 @@ final class MaintenanceRequests {
     void hash(Callback<HashResponse> callback) {
         runBackendWrite("hash the storage backend", callback, () -> {
             long startNanos = time.nanos();
-            int hash = state.machine().backend().hash();
+            int hash = state.machine().store().hashBackend();
             metrics.mvcc.hash.observeNanos(time.nanos() - startNanos);
             callback.onSuccess(HashResponse.newBuilder().setHash(hash).build());
         });
@@ -185,8 +190,9 @@ final class MaintenanceRequests {
     void snapshot(Callback<SnapshotSource> callback) {
         runBackendWrite("take a snapshot of the storage backend", callback, () -> {
             state.machine().backend().commit();
-            callback.onSuccess(
-                    new BackendSnapshotSource(state.machine().backend().snapshot(), _ -> {}, fatal));
+            var file = state.machine().backend().snapshot();
+            var pin = state.machine().store().pins().pin(ReadPin.Kind.DOWNLOAD, file);
+            callback.onSuccess(new BackendSnapshotSource(file, pin, _ -> {}, fatal));
         });
     }
 

@@ -72,7 +72,8 @@ record RaftRequests(Proposer proposer, Consensus consensus, TimeSource time, Met
             Class<T> type,
             int attemptsLeft,
             Callback<T> callback) {
-        proposer.propose(request, authorizer.caller().toAuthInfo(authSnapshot), new Callback<>() {
+        var authInfo = authorizer.caller().toAuthInfo(authSnapshot);
+        proposer.proposeRepeatable(request, authInfo, authorizer.origin().isCancelled(), new Callback<>() {
             @Override
             public void onSuccess(Outcome<?> outcome) {
                 switch (outcome) {

@@ -1,6 +1,7 @@
 package dev.cetera.node.request;
 
 import dev.cetera.config.MemberSetting;
+import dev.cetera.node.Availability;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.V2Backend;
 import dev.cetera.node.apply.SlowRequestLogger;
@@ -27,6 +28,7 @@ record RequestHandlers(
         Authenticator authenticator,
         V2Backend v2,
         Consensus consensus,
+        Availability availability,
         BackgroundTasks tasks,
         Observer observer,
         @Nullable Autopilot autopilot) {
@@ -75,6 +77,7 @@ record RequestHandlers(
                 new Authenticator(state, engine.consensus(), proposer, tasks, environment, passwordExecutor),
                 new V2Requests(state, proposer, environment.passwordHasher(), passwordExecutor),
                 engine.consensus(),
+                engine.failover().availability(),
                 tasks,
                 autopilot == null ? Observer.of(engine) : autopilot.observer(),
                 autopilot);

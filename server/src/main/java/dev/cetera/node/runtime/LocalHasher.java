@@ -12,7 +12,9 @@ import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.engine.Consensus;
+import dev.cetera.node.engine.Engine;
 import dev.cetera.node.engine.MemberState;
+import dev.cetera.node.integrity.CorruptionCheck;
 import dev.cetera.node.raft.Proposer;
 import dev.cetera.raft.Role;
 import dev.cetera.version.Feature;
@@ -22,9 +24,19 @@ import java.util.concurrent.CompletableFuture;
 /// Hashes this member's keys for [CorruptionCheck] and raises the `CORRUPT` alarm on a mismatch.
 ///
 /// Thread-safe: stateless.
-record LocalHasher(MemberState state, Consensus consensus, Proposer proposer, BlockingExecutor executor)
+public record LocalHasher(MemberState state, Consensus consensus, Proposer proposer, BlockingExecutor executor)
         implements CorruptionCheck.LocalState {
     private static final Log LOG = Log.of("etcdserver");
+
+    /// Creates the check for an engine's keys.
+    ///
+    /// @param executor the executor that computes hashes
+    public static CorruptionCheck corruptionCheck(Engine engine, BlockingExecutor executor) {
+        var state = engine.state();
+        var localHasher = new LocalHasher(state, engine.consensus(), engine.proposer(), executor);
+        return new CorruptionCheck(
+                state.memberId(), state::membership, engine.environment().peers(), localHasher, state.config());
+    }
 
     @Override
     public CompletableFuture<KvHash> hash() {

@@ -16,6 +16,7 @@ import dev.cetera.node.Node;
 import dev.cetera.node.bootstrap.HostResolver;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.engine.Shutdown;
+import dev.cetera.node.integrity.CorruptionCheck;
 import dev.cetera.node.request.LocalNode;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
@@ -77,7 +78,7 @@ public final class MemberRuntime implements AutoCloseable {
         try {
             member = new MemberRuntime(disk, config, watchers, baseEnvironment);
             StartupMaintenance.run(member.engine.machine(), config.settings());
-            var corruptionCheck = CorruptionCheck.of(member.engine, member.workers.hashExecutor());
+            var corruptionCheck = LocalHasher.corruptionCheck(member.engine, member.workers.hashExecutor());
             if (isRestart && config.clustering().initialCheck()) {
                 awaitInitialCheck(corruptionCheck.initialCheck());
             }
@@ -229,6 +230,7 @@ public final class MemberRuntime implements AutoCloseable {
         if (!closed.compareAndSet(false, true)) {
             return;
         }
+        engine.failover().barrier().drain();
         scheduler.stop();
         engine.shutdown().rejectRequests();
         workers.close();

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -50,9 +51,9 @@ final class WorkerPools {
     /// @param onFatalError called with an error after which the member cannot safely continue
     WorkerPools(Consumer<Throwable> onFatalError) {
         int threads = Math.max(2, Runtime.getRuntime().availableProcessors());
-        longReadPool = new ThreadPoolExecutor(
-                threads, threads, 0, SECONDS, new ArrayBlockingQueue<>(MAX_WAITING), threadFactory("worker"));
-        longReadExecutor = new BlockingExecutor(longReadPool, onFatalError);
+        longReadPool = Executors.newCachedThreadPool(threadFactory("worker")); // the scheduler bounds its threads
+        longReadExecutor =
+                BlockingExecutor.forScans(new ScanScheduler(longReadPool, threads, MAX_WAITING), onFatalError);
         // A hash occupies a core for tens of milliseconds. Half of the cores drain a full queue in a few seconds.
         int passwordThreads = Math.max(1, threads / 2);
         passwordPool = new ThreadPoolExecutor(

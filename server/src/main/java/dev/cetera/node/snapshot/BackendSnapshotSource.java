@@ -1,6 +1,9 @@
 package dev.cetera.node.snapshot;
 
+import dev.cetera.mvcc.ReadPin;
 import dev.cetera.node.SnapshotSource;
+import dev.cetera.scan.ScanAbortedException;
+import dev.cetera.scan.ScanMeter;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.MetaKey;
 import dev.cetera.schema.RecordCheck;
@@ -16,18 +19,21 @@ import org.jspecify.annotations.Nullable;
 /// last chunk until all are right, so that a damaged image is never complete. Confined to one thread at a time.
 public final class BackendSnapshotSource implements SnapshotSource {
     private final Snapshot file;
+    private final ReadPin pin;
     private final LongConsumer onComplete;
     private final Consumer<Throwable> onFatalError;
     private long position;
     private @Nullable RecordCheck recordCheck;
     private boolean completed;
 
-    /// Creates a source that owns `file`.
+    /// Creates a source that owns `pin`, the pin of `file`.
     ///
     /// @param onComplete receives the size once the whole image has been read
     /// @param onFatalError receives a read error, which stops the member like any other unreadable page
-    public BackendSnapshotSource(Snapshot file, LongConsumer onComplete, Consumer<Throwable> onFatalError) {
+    public BackendSnapshotSource(
+            Snapshot file, ReadPin pin, LongConsumer onComplete, Consumer<Throwable> onFatalError) {
         this.file = file;
+        this.pin = pin;
         this.onComplete = onComplete;
         this.onFatalError = onFatalError;
     }
@@ -39,8 +45,10 @@ public final class BackendSnapshotSource implements SnapshotSource {
 
     @Override
     public String storageVersion() throws IOException {
-        var stored = file.get(Bucket.META, MetaKey.STORAGE_VERSION.bytes());
-        return stored == null ? "" : new String(stored, StandardCharsets.UTF_8);
+        return readPinned(() -> {
+            var stored = file.get(Bucket.META, MetaKey.STORAGE_VERSION.bytes());
+            return stored == null ? "" : new String(stored, StandardCharsets.UTF_8);
+        });
     }
 
     @Override
@@ -54,13 +62,22 @@ public final class BackendSnapshotSource implements SnapshotSource {
         return length;
     }
 
-    /// Reads the next chunk. The file is memory-mapped, so a disk error surfaces as an [InternalError].
     private int readChunk(ByteBuffer buffer) throws IOException {
-        try {
+        return readPinned(() -> {
             if (position < size()) {
                 verifyThrough(position + buffer.remaining());
             }
             return file.readCopy(position, buffer, false);
+        });
+    }
+
+    /// Reads the file. It is memory-mapped, so a disk error surfaces as an [InternalError]. An eviction fails only
+    /// this image.
+    <T> T readPinned(ScanMeter.Read<T> read) throws IOException {
+        try {
+            return pin.read(read);
+        } catch (ScanAbortedException e) {
+            throw new IOException(e.getMessage(), e);
         } catch (IOException | RuntimeException | Error failure) {
             onFatalError.accept(failure);
             throw failure;
@@ -80,6 +97,6 @@ public final class BackendSnapshotSource implements SnapshotSource {
 
     @Override
     public void close() {
-        file.close();
+        pin.close();
     }
 }

@@ -1,6 +1,7 @@
 package dev.cetera.node.snapshot;
 
 import dev.cetera.index.OutgoingRuns;
+import dev.cetera.mvcc.ReadPin;
 import dev.cetera.node.spi.ResumableSource;
 import dev.cetera.schema.Snapshot;
 import java.io.IOException;
@@ -16,15 +17,13 @@ public final class IndexedSnapshotSource implements ResumableSource {
     private final Snapshot file;
     private final OutgoingRuns runs;
     private final BackendSnapshotSource backendSource;
-    private final Consumer<Throwable> onFatalError;
 
-    /// Creates a source that owns `file` and `runs`. See [BackendSnapshotSource] for the callbacks.
+    /// Creates a source that owns `pin` and `runs`. See [BackendSnapshotSource] for the callbacks.
     public IndexedSnapshotSource(
-            Snapshot file, OutgoingRuns runs, LongConsumer onComplete, Consumer<Throwable> onFatalError) {
+            Snapshot file, ReadPin pin, OutgoingRuns runs, LongConsumer onComplete, Consumer<Throwable> onFatalError) {
         this.file = file;
         this.runs = runs;
-        this.backendSource = new BackendSnapshotSource(file, onComplete, onFatalError);
-        this.onFatalError = onFatalError;
+        this.backendSource = new BackendSnapshotSource(file, pin, onComplete, onFatalError);
     }
 
     @Override
@@ -47,12 +46,7 @@ public final class IndexedSnapshotSource implements ResumableSource {
         if (position >= size()) {
             return runs.read(position - size(), buffer);
         }
-        try {
-            return file.readCopy(position, buffer, true);
-        } catch (RuntimeException | Error failure) {
-            onFatalError.accept(failure);
-            throw failure;
-        }
+        return backendSource.readPinned(() -> file.readCopy(position, buffer, true));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.cetera.node.spi;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.ClientCertificates;
 import dev.cetera.api.ceterapb.ClusterCaStatus;
 import dev.cetera.api.ceterapb.JoinRequest;
 import dev.cetera.api.ceterapb.JoinResponse;
@@ -9,6 +10,7 @@ import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.cluster.Member;
+import dev.cetera.node.ForwarderTerm;
 import dev.cetera.node.Progress;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Releases;
@@ -168,11 +170,16 @@ public interface PeerClient {
         return Optional.empty();
     }
 
+    /// Returns the certificates that this member's clients have recently presented.
+    default ClientCertificates clientCertificates() {
+        return ClientCertificates.getDefaultInstance();
+    }
+
     /// Fetches the cluster's ID and members. Called before this member has an ID of its own.
     CompletableFuture<ClusterView> members(String peerUrl);
 
     /// Renews a lease on the leader. The result is the remaining TTL in seconds, or 0 if the lease does not exist.
-    CompletableFuture<Long> renew(Member leader, long lease);
+    CompletableFuture<Long> renew(Member leader, long lease, ForwarderTerm forwarder);
 
     /// Fetches a lease's remaining TTL from the leader. The TTL is -1 if the lease does not exist. The request
     /// must not include the keys: each member reads those from its own store.
@@ -232,7 +239,7 @@ public interface PeerClient {
         }
 
         @Override
-        public CompletableFuture<Long> renew(Member leader, long lease) {
+        public CompletableFuture<Long> renew(Member leader, long lease, ForwarderTerm forwarder) {
             return noPeers();
         }
 

@@ -33,6 +33,15 @@ public interface RaftReceiver {
     /// Reports that `member` is unreachable or that a message to it was lost.
     void unreachable(long member);
 
+    /// Reports that the streams from `member` have ended and a new connection was refused, as when its process is gone.
+    /// Follows the last message of those streams.
+    default void disconnected(long member) {}
+
+    /// Returns whether this member announces the failover extensions to its peers.
+    default boolean supportsFailover() {
+        return false;
+    }
+
     /// Reports the outcome of [RaftTransport#sendSnapshot].
     void snapshotDelivered(long member, boolean success);
 

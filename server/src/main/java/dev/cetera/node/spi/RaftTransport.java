@@ -46,6 +46,12 @@ public interface RaftTransport {
         return activeSince(member).isPresent();
     }
 
+    /// Returns whether `member` announced the failover extensions when it last connected. Its program may have changed
+    /// since, so the transport itself never delivers [such a message][Message#isExtension] to one that lacks them.
+    default boolean supportsFailover(long member) {
+        return false;
+    }
+
     /// A transport for a member that never has peers.
     RaftTransport NONE = new RaftTransport() {
         @Override

@@ -7,8 +7,10 @@ import dev.cetera.config.FeatureGate;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Callback;
+import dev.cetera.node.ForwarderTerm;
 import dev.cetera.node.apply.AppliedIndexWaiters;
 import dev.cetera.node.lease.LeaderForwarder;
+import dev.cetera.node.lease.Leadership;
 import dev.cetera.node.lease.LeaseCheckpointer;
 import dev.cetera.node.lease.LeaseExpiry;
 import dev.cetera.node.lease.LeaseRenewer;
@@ -16,6 +18,8 @@ import dev.cetera.node.lease.LeaseRouter;
 import dev.cetera.node.raft.NoLeaderNotifier;
 import dev.cetera.node.raft.Proposer;
 import dev.cetera.node.release.PeerReleases;
+import dev.cetera.node.release.ReleaseUpgrader;
+import dev.cetera.node.release.VersionMonitor;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.raft.Status;
@@ -55,21 +59,22 @@ public final class BackgroundTasks {
             StateMachine machine,
             Supplier<Status> status,
             Proposer proposer,
-            Consumer<Callback<Long>> linearize,
+            Leadership leadership,
             PeerReleases peerReleases,
             ReleaseUpgrader.Reports reports,
             NodeEnvironment environment) {
         this.time = environment.time();
         this.status = status;
+        Consumer<Callback<Long>> linearize = leadership::linearize;
         this.leaseCheckpointer = new LeaseCheckpointer(
                 machine.lessor(),
                 proposer,
                 machine.members()::current,
                 FeatureGate.LEASE_CHECKPOINT.isEnabled(config.settings()));
         this.leaseRenewer =
-                new LeaseRenewer(machine.lessor(), leaseCheckpointer, time, config, linearize, environment.metrics());
+                new LeaseRenewer(machine.lessor(), leaseCheckpointer, time, config, leadership, environment.metrics());
         this.leaderForwarder =
-                new LeaderForwarder(memberId, machine.lessor()::isPrimary, status, machine.members()::current);
+                new LeaderForwarder(memberId, leaseRenewer::isPrimary, status, machine.members()::current);
         this.noLeaderNotifier = new NoLeaderNotifier(config, status, time.nanos());
         this.leaseRouter =
                 new LeaseRouter(leaseRenewer, leaderForwarder, machine.lessor(), environment.peers(), time, config);
@@ -143,8 +148,8 @@ public final class BackgroundTasks {
     }
 
     /// See [dev.cetera.node.PeerRequestHandler#renewAsPrimary].
-    public void renewAsPrimary(long lease, Callback<Long> callback) {
-        leaseRenewer.renew(lease, new Callback<>() {
+    public void renewAsPrimary(long lease, ForwarderTerm forwarder, Callback<Long> callback) {
+        leaseRenewer.renew(lease, forwarder, new Callback<>() {
             @Override
             public void onSuccess(Long ttlSeconds) {
                 callback.onSuccess(ttlSeconds);
@@ -154,7 +159,7 @@ public final class BackgroundTasks {
             public void onError(Refusal refusal) {
                 if (refusal == Refusal.NOT_LEADER) {
                     // A new leader becomes the lease primary only after it has applied all committed entries.
-                    awaitApplied(Callback.andThen(callback, _ -> leaseRenewer.renew(lease, callback)));
+                    awaitApplied(Callback.andThen(callback, _ -> leaseRenewer.renew(lease, forwarder, callback)));
                 } else {
                     callback.onError(refusal);
                 }

@@ -24,6 +24,7 @@ import dev.cetera.http.Response;
 import dev.cetera.http.ops.VersionEndpoint;
 import dev.cetera.logs.Log;
 import dev.cetera.node.Callback;
+import dev.cetera.node.ForwarderTerm;
 import dev.cetera.node.Node;
 import java.io.IOException;
 import java.io.StringReader;
@@ -182,7 +183,8 @@ public final class PeerEndpoints {
             reply.accept(malformedRequest());
             return;
         }
-        node.renewAsPrimary(lease, new Callback<>() {
+        var forwarder = ForwarderTerm.parse(request.headers().get(ForwarderTerm.HEADER));
+        node.renewAsPrimary(lease, forwarder, new Callback<>() {
             @Override
             public void onSuccess(Long ttlSeconds) {
                 if (ttlSeconds == 0) {

@@ -1,5 +1,6 @@
 package dev.cetera.peer.client;
 
+import dev.cetera.endpoint.Ipv6Zones;
 import dev.cetera.net.EventLoops;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.tls.ClientTls;
@@ -165,7 +166,11 @@ public final class Dialer {
     private static ChannelHandler newTlsHandler(EventLoops eventLoops, ClientTls tls, Channel channel, PeerUrl url)
             throws TlsException {
         return tls.newHandler(
-                channel.alloc(), eventLoops.peerHandshakeExecutor(), url.host(), url.port(), HANDSHAKE_MILLIS);
+                channel.alloc(),
+                eventLoops.peerHandshakeExecutor(),
+                Ipv6Zones.withoutZone(url.host()),
+                url.port(),
+                HANDSHAKE_MILLIS);
     }
 
     private static void completeAfterHandshake(

@@ -9,6 +9,7 @@ import dev.cetera.api.etcdserverpb.HashKVRequest;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
+import dev.cetera.endpoint.Ipv6Zones;
 import dev.cetera.net.EventLoops;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.tls.ClientTls;
@@ -21,6 +22,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import io.netty.handler.codec.http.HttpMethod;
+import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.SocketAddress;
 import java.net.UnknownHostException;
@@ -259,11 +261,16 @@ final class HashKvClient implements AutoCloseable {
         return result;
     }
 
+    private static String authority(String host, PeerUrl url) {
+        return NetUtil.toSocketAddressString(Ipv6Zones.withoutZone(host), url.port());
+    }
+
     private ManagedChannel channel(PeerUrl url, String host) throws TlsException {
         var builder = url.isUnixSocket()
                 ? NettyChannelBuilder.forAddress(eventLoops.unixAddress(url.address()))
                         .channelType(eventLoops.outgoingUnixChannelType())
-                : NettyChannelBuilder.forAddress(host, url.port()).channelType(eventLoops.outgoingChannelType());
+                : NettyChannelBuilder.forAddress(Ipv6Zones.withNumericZone(host), url.port())
+                        .channelType(eventLoops.outgoingChannelType());
         var source = eventLoops.sourceAddress();
         if (source != null && !url.isUnixSocket()) {
             builder.localSocketPicker(new NettyChannelBuilder.LocalSocketPicker() {
@@ -274,9 +281,9 @@ final class HashKvClient implements AutoCloseable {
             });
         }
         if (url.isSecure()) {
-            builder.sslContext(tls.forGrpc()).overrideAuthority(tls.serverNameFor(url.host()));
+            builder.sslContext(tls.forGrpc()).overrideAuthority(authority(tls.serverNameFor(url.host()), url));
         } else {
-            builder.usePlaintext().overrideAuthority(url.address());
+            builder.usePlaintext().overrideAuthority(authority(url.host(), url));
         }
         return builder.eventLoopGroup(eventLoops.peerLoops())
                 .directExecutor()

@@ -6,6 +6,7 @@ import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.ClientCertificates;
 import dev.cetera.api.ceterapb.ClusterCaStatus;
 import dev.cetera.api.ceterapb.JoinRequest;
 import dev.cetera.api.ceterapb.JoinResponse;
@@ -21,6 +22,7 @@ import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.logs.Log;
 import dev.cetera.net.EventLoops;
+import dev.cetera.node.ForwarderTerm;
 import dev.cetera.node.Progress;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
@@ -65,6 +67,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     private final long requestTimeoutNanos;
     private final LongSupplier clusterId;
     private volatile Supplier<Optional<ClusterCaStatus>> clusterCa = Optional::empty;
+    private volatile Supplier<ClientCertificates> clientCertificates = ClientCertificates::getDefaultInstance;
 
     /// Creates a client that uses the system resolver.
     ///
@@ -106,6 +109,15 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
 
     public void reportClusterCaWith(Supplier<Optional<ClusterCaStatus>> status) {
         clusterCa = status;
+    }
+
+    public void reportClientCertificatesWith(Supplier<ClientCertificates> record) {
+        clientCertificates = record;
+    }
+
+    @Override
+    public ClientCertificates clientCertificates() {
+        return clientCertificates.get();
     }
 
     @Override
@@ -184,10 +196,22 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     // Requests to the leader
 
     @Override
-    public CompletableFuture<Long> renew(Member leader, long lease) {
+    public CompletableFuture<Long> renew(Member leader, long lease, ForwarderTerm forwarder) {
         var body = LeaseKeepAliveRequest.newBuilder().setID(lease).build().toByteString();
+        var headers = Map.of(ForwarderTerm.HEADER, forwarder.text());
         return tryPeerUrls(
-                leader, url -> http.execute(post(url, "/leases", body)).thenApply(reply -> parseRenewal(reply, lease)));
+                leader,
+                url -> http.execute(new PeerHttpClient.Call(
+                                HttpMethod.POST,
+                                url,
+                                "/leases",
+                                PROTOBUF,
+                                body,
+                                0,
+                                MAX_SMALL_RESPONSE,
+                                requestTimeoutNanos,
+                                headers))
+                        .thenApply(reply -> parseRenewal(reply, lease)));
     }
 
     private static long parseRenewal(PeerHttpClient.Response reply, long lease) {

@@ -1,5 +1,6 @@
 package dev.cetera.peer.client;
 
+import dev.cetera.endpoint.Ipv6Zones;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// @param host a name or an IP literal, without brackets
 public record PeerUrl(String scheme, String host, int port) {
     private static final Pattern URL_PATTERN =
-            Pattern.compile("([a-zA-Z]+)://(?:\\[([0-9a-fA-F:.%]+)]|([^:/?#\\[\\]@\\s]+)):([0-9]{1,5})");
+            Pattern.compile("([a-zA-Z]+)://(?:\\[([0-9a-fA-F:.]+(?:%[\\w.~-]+)?)]|([^:/?#\\[\\]@\\s]+)):([0-9]{1,5})");
 
     /// Parses a peer URL, and returns null if it is malformed.
     public static @Nullable PeerUrl parse(String text) {
@@ -25,7 +26,8 @@ public record PeerUrl(String scheme, String host, int port) {
         if (!scheme.matches("https?|unixs?") || port < 1 || port > 65535) {
             return null;
         }
-        return new PeerUrl(scheme, matcher.group(2) != null ? matcher.group(2) : matcher.group(3), port);
+        return new PeerUrl(
+                scheme, matcher.group(2) != null ? Ipv6Zones.decode(matcher.group(2)) : matcher.group(3), port);
     }
 
     /// Parses URLs and sorts them as etcd does. Returns null if the list is empty or any URL is malformed.
@@ -58,6 +60,6 @@ public record PeerUrl(String scheme, String host, int port) {
 
     @Override
     public String toString() {
-        return scheme + "://" + address();
+        return scheme + "://" + (address().startsWith("[") ? address().replace("%", "%25") : address());
     }
 }

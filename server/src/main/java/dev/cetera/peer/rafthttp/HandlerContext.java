@@ -1,5 +1,6 @@
 package dev.cetera.peer.rafthttp;
 
+import dev.cetera.heap.HeapPlan;
 import dev.cetera.logs.LogEvent;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.version.Feature;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class HandlerContext {
     /// The limit on the total size of posted messages being received, including snapshot messages. Each message has
     /// its own limit too.
-    static final long MAX_POSTED_BYTES = 256L << 20;
+    static final long MAX_POSTED_BYTES = HeapPlan.CURRENT.bytes(HeapPlan.Budget.POSTED_MESSAGES);
 
     /// The maximum number of databases received concurrently. Each occupies a thread.
     private static final int MAX_DATABASES = 4;
@@ -128,6 +129,10 @@ final class HandlerContext {
             return false;
         }
         return true;
+    }
+
+    long postedBytes() {
+        return postedBytes.get();
     }
 
     void release(int bytes) {

@@ -33,6 +33,9 @@ final class OutgoingStream {
 
     private static final int ENTRY_WEIGHT = 64;
 
+    /// Whether the request for this stream announced the failover extensions.
+    final boolean supportsFailover;
+
     private final Channel channel;
     private final FrameWriter frameWriter;
     private final long maxBytes;
@@ -61,7 +64,8 @@ final class OutgoingStream {
     ///
     /// @param maxBytes the limit on the size of queued messages
     /// @param heartbeatNanos the interval between link heartbeats
-    OutgoingStream(Channel channel, StreamType type, long maxBytes, long heartbeatNanos) {
+    OutgoingStream(Channel channel, StreamType type, long maxBytes, long heartbeatNanos, boolean supportsFailover) {
+        this.supportsFailover = supportsFailover;
         this.channel = channel;
         this.frameWriter = type.writer();
         this.maxBytes = maxBytes;
@@ -115,6 +119,10 @@ final class OutgoingStream {
         if (queuedCount.get() > 0 && drainScheduled.compareAndSet(false, true)) {
             channel.eventLoop().execute(this::drain);
         }
+    }
+
+    long queuedBytes() {
+        return queuedBytes.get();
     }
 
     boolean hasQueued() {

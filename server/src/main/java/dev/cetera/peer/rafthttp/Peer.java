@@ -40,8 +40,10 @@ final class Peer {
         pipeline = new Pipeline(id, status, picker, peerContext, loop);
         appendWriter = new StreamWriter(id, StreamType.APPEND, status, peerContext);
         messageWriter = new StreamWriter(id, StreamType.MESSAGE, status, peerContext);
-        appendReader = new StreamReader(id, StreamType.APPEND, status, picker, peerContext, loop);
-        messageReader = new StreamReader(id, StreamType.MESSAGE, status, picker, peerContext, loop);
+        appendReader =
+                new StreamReader(id, StreamType.APPEND, status, picker, peerContext, loop, this::onRedialRefused);
+        messageReader =
+                new StreamReader(id, StreamType.MESSAGE, status, picker, peerContext, loop, this::onRedialRefused);
         snapshotSender = new SnapshotSender(id, status, picker, peerContext, loop);
         probers = List.of(
                 new Prober(id, "ROUND_TRIPPER_SNAPSHOT", picker, peerContext, loop),
@@ -56,6 +58,10 @@ final class Peer {
 
     /// Queues a message on one channel, or drops it. Nothing is written until [#wake].
     void send(Message message) {
+        if (message instanceof Message.Health) {
+            var _ = messageWriter.offer(message); // the next report replaces a lost one
+            return;
+        }
         var channel = StreamType.APPEND.bufferName;
         var offerResult =
                 message instanceof Message.Append ? appendWriter.offer(message) : StreamWriter.OfferResult.DETACHED;
@@ -70,6 +76,16 @@ final class Peer {
         if (offerResult == StreamWriter.OfferResult.FULL) {
             reportDropped(channel);
         }
+    }
+
+    private void onRedialRefused() {
+        if (!appendReader.isEstablished() && !messageReader.isEstablished()) {
+            peerContext.raftReceiver().disconnected(id);
+        }
+    }
+
+    boolean supportsFailover() {
+        return status.supportsFailover;
     }
 
     private void reportDropped(String channel) {
@@ -134,6 +150,10 @@ final class Peer {
             probers.forEach(Prober::close);
             peerContext.log().info("stopped peer " + idText());
         });
+    }
+
+    long queuedBytes() {
+        return appendWriter.queuedBytes() + messageWriter.queuedBytes() + pipeline.pendingBytes();
     }
 
     private String idText() {

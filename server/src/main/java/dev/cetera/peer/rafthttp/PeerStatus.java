@@ -15,6 +15,9 @@ final class PeerStatus {
     @GuardedBy("this")
     private OptionalLong activeSinceNanos = OptionalLong.empty();
 
+    /// Whether the peer's latest stream request announced the failover extensions.
+    volatile boolean supportsFailover;
+
     PeerStatus(long id, TimeSource time, MergeLogger log, Runnable onDisconnect) {
         this.onDisconnect = onDisconnect;
         this.idText = Long.toHexString(id);

@@ -3,6 +3,7 @@ package dev.cetera.peer.rafthttp;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Membership;
+import dev.cetera.heap.HeapPlan;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.net.EventLoops;
@@ -90,8 +91,17 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
         handlerContext = new HandlerContext(this);
     }
 
+    private long messageBytes() {
+        long bytes = handlerContext.postedBytes();
+        for (var peer : peers.values()) {
+            bytes += peer.queuedBytes();
+        }
+        return bytes;
+    }
+
     /// Connects to all members and starts accepting their connections. Called once.
     public synchronized void start(RaftReceiver receiver) {
+        eventLoops.heapPool().add(HeapPlan.CURRENT.newShare(HeapPlan.Budget.PEER_MESSAGES), this::messageBytes);
         var messageReceiver = new MessageReceiver(receiver, log, serverLog, metrics);
         var dialer = new Dialer(eventLoops, tls, options.dialTimeoutNanos(), InetAddress::getAllByName, fileExecutor);
         peerContext = new PeerContext(receiver, options, metrics, time, log, dialer, messageReceiver, fileExecutor);
@@ -314,6 +324,12 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     public boolean receivesFrom(long member) {
         var peer = peers.get(member);
         return peer != null && peer.isReceiving();
+    }
+
+    @Override
+    public boolean supportsFailover(long member) {
+        var peer = peers.get(member);
+        return peer != null && peer.supportsFailover();
     }
 
     @Nullable

@@ -8,10 +8,11 @@ import io.netty.channel.EventLoop;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// Sends each raft message in its own POST request, while no stream is attached. A failed request is not retried.
 ///
-/// [#offer] and [#wake] are thread-safe; the rest is confined to the event loop.
+/// [#offer], [#pendingBytes] and [#wake] are thread-safe; the rest is confined to the event loop.
 final class Pipeline {
     static final String CHANNEL_NAME = "pipeline";
 
@@ -29,6 +30,9 @@ final class Pipeline {
     private final EventLoop loop;
     private final Queue<Message> queue = new ConcurrentLinkedQueue<>();
     private final AtomicInteger queuedCount = new AtomicInteger();
+
+    /// The size of the messages that are queued or in flight.
+    private final AtomicLong pendingBytes = new AtomicLong();
 
     // Confined to the event loop
     private final PeerHttpClient http;
@@ -50,8 +54,19 @@ final class Pipeline {
             queuedCount.decrementAndGet();
             return false;
         }
+        long weight = OutgoingStream.weight(message);
+        if (pendingBytes.getAndAdd(weight) >= peerContext.options().maxQueuedBytes()
+                && (message instanceof Message.Append || message instanceof Message.Propose)) {
+            queuedCount.decrementAndGet();
+            pendingBytes.addAndGet(-weight);
+            return false;
+        }
         queue.add(message);
         return true;
+    }
+
+    long pendingBytes() {
+        return pendingBytes.get();
     }
 
     void wake() {
@@ -72,8 +87,10 @@ final class Pipeline {
     }
 
     private void post(Message message) {
+        long weight = OutgoingStream.weight(message);
         var url = picker.pick();
         if (url == null) {
+            pendingBytes.addAndGet(-weight);
             onSendFailure("no usable peer URL");
             return;
         }
@@ -81,12 +98,21 @@ final class Pipeline {
         long timeout = RESPONSE_TIMEOUT_FACTOR * peerContext.options().idleTimeoutNanos();
         long startNanos = peerContext.time().nanos();
         inFlight++;
-        http.sendOnce(url, peerContext.requestFactory().post(url, Unpooled.wrappedBuffer(body)), timeout, outcome -> {
+        var path = message.isExtension() ? RequestFactory.FENCED_PATH : RequestFactory.POST_PATH;
+        var request = peerContext
+                .requestFactory()
+                .post(url, Unpooled.wrappedBuffer(body))
+                .setUri(path);
+        http.sendOnce(url, request, timeout, outcome -> {
+            if (outcome instanceof PeerHttpClient.Response response && response.status() == 404) {
+                status.supportsFailover = false;
+            }
             inFlight--;
+            pendingBytes.addAndGet(-weight);
             var failure = switch (outcome) {
                 case PeerHttpClient.Failure(String reason) -> reason;
                 case PeerHttpClient.Response response ->
-                    PostResponse.failureReason(response, url, RequestFactory.POST_PATH, peerId, peerContext);
+                    PostResponse.failureReason(response, url, path, peerId, peerContext);
             };
             if (failure == null) {
                 status.activate();

@@ -97,6 +97,7 @@ final class RaftHandler extends ChannelDuplexHandler {
                 || path.equals(RequestFactory.SNAPSHOT_PATH)
                 || path.equals(RequestFactory.OFFSET_PATH)
                 || path.equals(RequestFactory.PARTS_PATH)
+                || path.equals(RequestFactory.FENCED_PATH)
                 || path.equals(RequestFactory.PROBING_PATH)
                 || path.startsWith(RequestFactory.STREAM_PATH);
         if (request.decoderResult().isFailure() || !isRaftPath) {

@@ -29,6 +29,7 @@ final class RequestDispatcher {
         return switch (path) {
             case RequestFactory.PROBING_PATH -> handleProbe(peerContext);
             case RequestFactory.POST_PATH,
+                    RequestFactory.FENCED_PATH,
                     RequestFactory.SNAPSHOT_PATH,
                     RequestFactory.OFFSET_PATH,
                     RequestFactory.PARTS_PATH -> handlePost(request, path, peerContext);
@@ -58,7 +59,8 @@ final class RequestDispatcher {
         }
         responder.sendContinue();
         return switch (path) {
-            case RequestFactory.POST_PATH -> new MessageExchange(context, peerContext, responder, request);
+            case RequestFactory.POST_PATH, RequestFactory.FENCED_PATH ->
+                new MessageExchange(context, peerContext, responder, request);
             case RequestFactory.SNAPSHOT_PATH ->
                 new SnapshotExchange(context, peerContext, responder, peerContext.raftReceiver()::receiveSnapshot, 0);
             default -> handleResumableTransfer(request, path, peerContext);
@@ -146,7 +148,8 @@ final class RequestDispatcher {
             return responder.reject(412, "to field mismatch");
         }
         responder.writeStreamHead();
-        var attachment = new Attachment(responder, peer, type, peerContext);
+        var attachment = new Attachment(
+                responder, peer, type, peerContext, request.headers().contains(RequestFactory.FAILOVER));
         responder.ctx().flush(); // flush after attaching, so the stream is usable once the peer sees the response
         return attachment;
     }
@@ -161,10 +164,14 @@ final class RequestDispatcher {
     private static final class Attachment implements Exchange {
         private final OutgoingStream stream;
 
-        Attachment(Responder responder, Peer peer, StreamType type, PeerContext peerContext) {
+        Attachment(Responder responder, Peer peer, StreamType type, PeerContext peerContext, boolean supportsFailover) {
             var options = peerContext.options();
             stream = new OutgoingStream(
-                    responder.ctx().channel(), type, options.maxQueuedBytes(), options.peerIdleTimeoutNanos() / 3);
+                    responder.ctx().channel(),
+                    type,
+                    options.maxQueuedBytes(),
+                    options.peerIdleTimeoutNanos() / 3,
+                    supportsFailover);
             peer.attach(type, stream);
         }
 

@@ -31,6 +31,12 @@ record RequestFactory(long memberId, long clusterId, List<String> advertisedUrls
 
     static final String TRANSFER_OFFSET = "X-Cetera-Transfer-Offset";
 
+    /// Announces, in a stream request, that the sender accepts fenced proposals and health reports.
+    static final String FAILOVER = "X-Cetera-Failover";
+
+    /// Replaces [#POST_PATH] for a fenced proposal. A program that would not honour the fence responds with 404.
+    static final String FENCED_PATH = "/raft/fenced";
+
     static final String POST_PATH = "/raft";
     static final String STREAM_PATH = "/raft/stream/";
     static final String SNAPSHOT_PATH = "/raft/snapshot";

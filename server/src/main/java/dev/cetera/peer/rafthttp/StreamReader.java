@@ -41,6 +41,10 @@ final class StreamReader {
     private final UrlPicker picker;
     private final PeerContext peerContext;
     private final EventLoop loop;
+
+    /// Called when the first attempt after an established stream fails without a response or a timeout.
+    private final Runnable onRedialRefused;
+
     private @Nullable Attempt currentAttempt;
     private boolean closed;
     private volatile boolean established;
@@ -51,7 +55,9 @@ final class StreamReader {
             PeerStatus status,
             UrlPicker picker,
             PeerContext peerContext,
-            EventLoop loop) {
+            EventLoop loop,
+            Runnable onRedialRefused) {
+        this.onRedialRefused = onRedialRefused;
         this.peerId = peerId;
         this.type = type;
         this.status = status;
@@ -74,7 +80,7 @@ final class StreamReader {
             return;
         }
         var url = picker.pick();
-        var attempt = new Attempt(url, System.nanoTime());
+        var attempt = new Attempt(url, System.nanoTime(), currentAttempt != null && currentAttempt.frameReader != null);
         currentAttempt = attempt;
         if (url == null) {
             attempt.dialFailed("no usable peer URL");
@@ -116,6 +122,7 @@ final class StreamReader {
     private final class Attempt extends ChannelInboundHandlerAdapter {
         private final @Nullable PeerUrl url;
         private final long startNanos;
+        private final boolean followsStream;
         private @Nullable Channel channel;
         private @Nullable FrameReader frameReader;
         private int statusCode;
@@ -126,7 +133,8 @@ final class StreamReader {
         /// Whether a pause has expired, and the member has been congested ever since.
         private boolean pauseExpired;
 
-        Attempt(@Nullable PeerUrl url, long startNanos) {
+        Attempt(@Nullable PeerUrl url, long startNanos, boolean followsStream) {
+            this.followsStream = followsStream;
             this.url = url;
             this.startNanos = startNanos;
         }
@@ -146,7 +154,11 @@ final class StreamReader {
                 var _ = newChannel.close();
                 return;
             }
-            var _ = newChannel.writeAndFlush(peerContext.requestFactory().stream(targetUrl, type, peerId));
+            var request = peerContext.requestFactory().stream(targetUrl, type, peerId);
+            if (peerContext.raftReceiver().supportsFailover()) {
+                request.headers().set(RequestFactory.FAILOVER, 1);
+            }
+            var _ = newChannel.writeAndFlush(request);
         }
 
         @Override
@@ -291,6 +303,9 @@ final class StreamReader {
 
         void dialFailed(String reason) {
             if (finish()) {
+                if (followsStream && statusCode == 0 && !reason.endsWith("i/o timeout")) {
+                    onRedialRefused.run();
+                }
                 status.deactivate(type.logName, "dial", reason);
                 scheduleRetry(startNanos);
             }

@@ -22,7 +22,7 @@ final class StreamWriter {
     enum OfferResult {
         QUEUED,
         FULL,
-        /// No stream is attached.
+        /// No stream that accepts the message is attached.
         DETACHED
     }
 
@@ -45,6 +45,7 @@ final class StreamWriter {
             }
             previous = attachedStream;
             attachedStream = stream;
+            status.supportsFailover = stream.supportsFailover;
         }
         status.activate();
         if (previous != null) {
@@ -85,6 +86,11 @@ final class StreamWriter {
         });
     }
 
+    long queuedBytes() {
+        var stream = attachedStream;
+        return stream == null ? 0 : stream.queuedBytes();
+    }
+
     boolean isAttached() {
         return attachedStream != null;
     }
@@ -114,7 +120,7 @@ final class StreamWriter {
     /// Queues a message on the attached stream. Nothing is written until [#wake].
     OfferResult offer(Message message) {
         var stream = attachedStream;
-        if (stream == null) {
+        if (stream == null || (message.isExtension() && !stream.supportsFailover)) {
             return OfferResult.DETACHED;
         }
         return stream.offer(message) ? OfferResult.QUEUED : OfferResult.FULL;

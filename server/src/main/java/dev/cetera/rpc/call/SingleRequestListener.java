@@ -4,6 +4,8 @@ import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.cetera.api.Refusal;
 import dev.cetera.memory.ClientMemory;
+import dev.cetera.memory.SendPermit;
+import dev.cetera.node.Callback;
 import dev.cetera.rpc.CallMemory;
 import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.RequestParser;
@@ -13,6 +15,7 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import java.io.InputStream;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The listener of a call with a single request. The call starts once its connection has drained enough of the earlier
@@ -38,6 +41,9 @@ public abstract class SingleRequestListener<Q extends Message, A> extends Server
     /// Whether further listener events are ignored, because the call has been rejected or scheduled.
     private boolean ignoresEvents;
 
+    /// The permit of a large response, or null.
+    private volatile @Nullable SendPermit permit;
+
     /// Creates the listener of a call.
     ///
     /// @param maxRequestBytes the maximum request size in bytes
@@ -51,6 +57,25 @@ public abstract class SingleRequestListener<Q extends Message, A> extends Server
 
     /// Starts processing the request. Must not block.
     public abstract void begin(Q parsed);
+
+    /// Starts an operation whose result reaches the callback when it may be sent; see [ResponseAdmission].
+    protected final <T> void startWithAdmission(Q parsed, Consumer<Callback<T>> operation, Callback<T> callback) {
+        operation.accept(new ResponseAdmission<>(call, memory, parsed, operation, callback, this::setPermit));
+    }
+
+    private void setPermit(SendPermit newPermit) {
+        permit = newPermit;
+        if (call.isCancelled()) {
+            releasePermit();
+        }
+    }
+
+    private void releasePermit() {
+        var current = permit;
+        if (current != null) {
+            current.release();
+        }
+    }
 
     @Override
     public void onMessage(InputStream message) {
@@ -138,12 +163,14 @@ public abstract class SingleRequestListener<Q extends Message, A> extends Server
     @Override
     public void onComplete() {
         setUnsentBytes(0);
+        releasePermit();
     }
 
     @Override
     public void onCancel() {
         request = null;
         setUnsentBytes(0);
+        releasePermit();
     }
 
     /// Sets the number of response bytes that grpc-java buffers. Must be called before they are sent, so that they

@@ -3,14 +3,13 @@ package dev.cetera.rpc.call;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.cetera.api.Refusal;
-import dev.cetera.api.etcdserverpb.LeaseLeasesResponse;
-import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.apply.ResponseOutline;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.node.StreamedRange;
 import dev.cetera.node.StreamedResponse;
 import dev.cetera.rpc.ChunkedResponseSink;
+import dev.cetera.rpc.ClientConnection;
 import dev.cetera.rpc.interceptor.CallerContext;
 import dev.cetera.rpc.interceptor.LearnerInterceptor;
 import dev.cetera.schema.KeyValue;
@@ -79,10 +78,38 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
                 reject();
                 return;
             }
+            var availability = node.availability();
+            if (Redirection.appliesTo(parsed, availability.state()) && Redirection.isRetried(headers)) {
+                availability.hold(() -> resume(parsed), this::redirect);
+            } else {
+                start(parsed);
+            }
+        }
+
+        private void resume(Q parsed) {
+            if (call.isCancelled()) {
+                memory.release();
+            } else {
+                start(parsed);
+            }
+        }
+
+        private void redirect() {
+            memory.release();
+            if (!call.isCancelled()) {
+                call.close(Redirection.STATUS, new Metadata());
+            }
+        }
+
+        private void start(Q parsed) {
             try {
                 var request = new ClientRequest(interceptor, call, headers, CallerContext.of(call), parsed);
                 var refusal = request.start(
-                        callback -> operation.start(node.asCaller(request.caller()), parsed, callback),
+                        callback -> startWithAdmission(
+                                parsed,
+                                result -> operation.start(
+                                        node.asCaller(request.caller(), ClientConnection.origin(call)), parsed, result),
+                                callback),
                         LoggingCallback.of(request, node.slowCallNanos(), this));
                 if (refusal != null) {
                     memory.release();
@@ -132,23 +159,12 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
                 return;
             }
             int size = size(value);
-            if (size > MIN_BUFFER_BYTES && isRead(value) && sink.isOverloaded()) {
-                onError(Refusal.TOO_MANY_REQUESTS);
-                return;
-            }
             setUnsentBytes(size);
             if (size == MIN_BUFFER_BYTES) {
                 sink.runBatched(() -> send(value));
             } else {
                 send(value); // serialize a large response off the event loop
             }
-        }
-
-        /// Returns whether a response can be large and reports no write, so that its call can still be refused.
-        private static boolean isRead(Object response) {
-            return response instanceof RangeEncoder
-                    || response instanceof LeaseLeasesResponse
-                    || response instanceof LeaseTimeToLiveResponse;
         }
 
         private void send(A value) {

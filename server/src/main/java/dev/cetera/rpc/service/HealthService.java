@@ -3,7 +3,10 @@ package dev.cetera.rpc.service;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
+import dev.cetera.node.Availability;
+import dev.cetera.rpc.MetadataKeys;
 import dev.cetera.rpc.RequestParser;
+import dev.cetera.rpc.call.Redirection;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
@@ -21,9 +24,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/// Implements `grpc.health.v1.Health` as etcd does. The server as a whole (the empty name) is serving, except during a
-/// defragmentation if that is configured. Other names are unknown; a watch on one reports that and stays open. The two
-/// messages have one field each, so no generated code is used. Thread-safe.
+/// Implements `grpc.health.v1.Health` as etcd does. The server as a whole (the empty name) is serving, except while the
+/// member redirects clients, and during a defragmentation if that is configured. Other names are unknown; a watch on
+/// one reports that and stays open. The two messages have one field each, so no generated code is used. Thread-safe.
 final class HealthService {
     private static final String NAME = "grpc.health.v1.Health";
     /// `status: SERVING`
@@ -55,6 +58,23 @@ final class HealthService {
     @GuardedBy("this")
     private boolean reportsDefragmentation;
 
+    @GuardedBy("this")
+    private boolean isUnavailable;
+
+    private final Availability availability;
+
+    HealthService(Availability availability) {
+        this.availability = availability;
+        availability.addListener(this::updateAvailability);
+    }
+
+    private synchronized void updateAvailability() {
+        if (isUnavailable != availability.isUnavailable()) {
+            isUnavailable = !isUnavailable;
+            publish();
+        }
+    }
+
     synchronized void reportDefragmentation() {
         reportsDefragmentation = true;
     }
@@ -85,7 +105,7 @@ final class HealthService {
     }
 
     private synchronized byte[] status() {
-        return defragmentations == 0 ? SERVING : NOT_SERVING;
+        return defragmentations == 0 && !isUnavailable ? SERVING : NOT_SERVING;
     }
 
     private synchronized void removeWatch(ServerCall<InputStream, InputStream> watch) {
@@ -115,7 +135,11 @@ final class HealthService {
     }
 
     private ServerCallHandler<InputStream, InputStream> handler(AfterResponse afterResponse) {
-        return (call, _) -> {
+        return (call, headers) -> {
+            if (availability.isUnavailable() && headers.containsKey(MetadataKeys.FAILOVER)) {
+                call.close(Redirection.STATUS, new Metadata());
+                return new ServerCall.Listener<>() {};
+            }
             call.request(1);
             return new ServerCall.Listener<>() {
                 @Override

@@ -4,10 +4,12 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
+import dev.cetera.node.Availability;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.RequestParser;
 import dev.cetera.rpc.call.ClientRequest;
+import dev.cetera.rpc.call.Redirection;
 import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.ResponseHeaders;
 import dev.cetera.rpc.interceptor.CallerContext;
@@ -53,6 +55,9 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         if (MetricsInterceptor.requiresLeader(metadata)) {
             node.addNoLeaderListener(stream.noLeaderListener);
         }
+        if (Redirection.isRetried(metadata)) {
+            node.availability().addListener(stream.availabilityListener);
+        }
         return stream;
     }
 
@@ -63,6 +68,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         /// The node, bound to the caller's identity.
         private final Node callerNode;
         private final Runnable noLeaderListener = this::endWithoutLeader;
+        private final Runnable availabilityListener = this::redirectIfUnavailable;
 
         /// The requests whose responses have not been sent, in order. Only the first incomplete request of each
         /// lease has been submitted to the node. The initial capacity is small, because most clients have one
@@ -225,6 +231,14 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
             call.request(count);
         }
 
+        /// A stalled disk does not stop renewals, which the leader serves from memory.
+        private synchronized void redirectIfUnavailable() {
+            if (!closed && node.availability().state() == Availability.State.NO_QUORUM) {
+                node.availability().countRefusal();
+                close(Redirection.STATUS);
+            }
+        }
+
         private synchronized void endWithoutLeader() {
             close(Refusal.NO_LEADER.status());
         }
@@ -239,6 +253,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         public synchronized void onCancel() {
             closed = true;
             node.removeNoLeaderListener(noLeaderListener);
+            node.availability().removeListener(availabilityListener);
         }
 
         @GuardedBy("this")
@@ -246,6 +261,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
             if (!closed) {
                 closed = true;
                 node.removeNoLeaderListener(noLeaderListener);
+                node.availability().removeListener(availabilityListener);
                 call.close(status, new Metadata());
             }
         }

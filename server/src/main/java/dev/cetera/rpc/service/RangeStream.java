@@ -7,6 +7,7 @@ import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.node.StreamedRange;
+import dev.cetera.rpc.ClientConnection;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.call.ClientRequest;
 import dev.cetera.rpc.call.RangeEncoder;
@@ -148,7 +149,12 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
             if (error == null) {
                 var request = new ClientRequest(interceptor, call, headers, CallerContext.of(call), parsed);
                 error = request.start(
-                        callback -> kvService.range(node.asCaller(request.caller()), parsed, callback), this);
+                        callback -> startWithAdmission(
+                                parsed,
+                                result -> kvService.range(
+                                        node.asCaller(request.caller(), ClientConnection.origin(call)), parsed, result),
+                                callback),
+                        this);
             }
             if (error != null) {
                 refuse(error);

@@ -36,7 +36,7 @@ public final class Services extends HandlerRegistry {
     private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
     private final List<ServerServiceDefinition> services;
     private final LongAdder unaryInFlight = new LongAdder();
-    private final HealthService health = new HealthService();
+    private final HealthService health;
     private final int maxMessageBytes;
     private final RequestInterceptor interceptor;
 
@@ -87,6 +87,7 @@ public final class Services extends HandlerRegistry {
             CertificateAuth certificateAuth,
             RequestInterceptor interceptor) {
         this.interceptor = interceptor;
+        health = new HealthService(node.availability());
         maxMessageBytes = limits.maxMessageBytes();
         var coreServices = Stream.of(
                 new KvService(node, limits, interceptor).definition(),

@@ -11,6 +11,7 @@ import dev.cetera.metrics.Histogram;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.node.SnapshotSource;
+import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.call.ClientRequest;
 import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.StreamIdleTimeout;
@@ -33,6 +34,9 @@ import org.jspecify.annotations.Nullable;
 /// has asked for. The stream is aborted if the client reads nothing for too long. Thread-safe.
 final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotResponse> {
     static final int CHUNK_BYTES = 32 * 1024;
+
+    /// What a download holds outside the socket: its own chunk, and two in grpc-java.
+    private static final int HELD_BYTES = 3 * CHUNK_BYTES;
 
     private static final Log LOG = Log.of("etcdserver/api/v3rpc");
 
@@ -79,6 +83,9 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         private boolean cancelled;
 
         @GuardedBy("this")
+        private int heldBytes;
+
+        @GuardedBy("this")
         private final StreamIdleTimeout streamIdleTimeout =
                 new StreamIdleTimeout(readTimeoutMillis, this::onIdleTimeout);
 
@@ -106,6 +113,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         public void onCancel() {
             synchronized (this) {
                 cancelled = true;
+                setHeldBytes(0);
             }
             scheduleSend();
         }
@@ -122,8 +130,22 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
             call.sendHeaders(new Metadata());
             synchronized (this) {
                 transfer = new Transfer(source);
+                setHeldBytes(cancelled ? 0 : HELD_BYTES);
             }
             scheduleSend();
+        }
+
+        @Override
+        public void onComplete() {
+            setHeldBytes(0);
+        }
+
+        private synchronized void setHeldBytes(int bytes) {
+            var account = call.getAttributes().get(ChunkedResponseSink.UNSENT);
+            if (account != null) {
+                account.addHeldBytes(bytes - heldBytes);
+            }
+            heldBytes = bytes;
         }
 
         private void scheduleSend() {

@@ -11,6 +11,7 @@ import dev.cetera.rpc.RequestParser;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.call.Client;
 import dev.cetera.rpc.call.ClientRequest;
+import dev.cetera.rpc.call.Redirection;
 import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.interceptor.CallerContext;
 import dev.cetera.version.Feature;
@@ -48,6 +49,10 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     private final RpcLimits limits;
     private final WatchDispatcher dispatcher;
     private final LeaderRequirement leaderRequirement;
+
+    /// Whether the client resumes its watches on a new stream if this one ends.
+    private final boolean isRetried;
+
     private final WatchSender sender;
     private final RequestInterceptor interceptor;
 
@@ -63,12 +68,14 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
 
     private boolean flushScheduled;
     private boolean ended;
+    private long openedNanos;
 
     WatchCall(
             ServerCall<InputStream, WatchMessage> call,
             RpcLimits limits,
             WatchDispatcher dispatcher,
             LeaderRequirement leaderRequirement,
+            boolean isRetried,
             RequestInterceptor interceptor) {
         this.interceptor = interceptor;
         this.client = Client.of(caller, ClientConnection.of(call.getAttributes()));
@@ -76,6 +83,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
         this.limits = limits;
         this.dispatcher = dispatcher;
         this.leaderRequirement = leaderRequirement;
+        this.isRetried = isRetried;
         this.sender = WatchSender.of(
                 call, limits.maxUnreadBytes(), this::onReady, dispatcher.inFlightBytesCounter(), dispatcher.memory());
     }
@@ -224,6 +232,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     /// Registers the call with the hub.
     void open(WatchHub hub, long nowNanos) {
         stream = hub.open(this, nowNanos);
+        openedNanos = nowNanos;
     }
 
     /// Cancels the watches that the caller may no longer read after a permission change. The auth revision of its
@@ -237,6 +246,14 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
 
     boolean requiresLeader() {
         return leaderRequirement == LeaderRequirement.REQUIRED;
+    }
+
+    /// Ends a call that was opened before the given time, if its client loses nothing by resuming it, even here.
+    void redirect(WatchHub hub, long openedBeforeNanos) {
+        if (isRetried && stream != null && openedNanos - openedBeforeNanos < 0 && hub.isResumable(stream)) {
+            dispatcher.context().availability().countRefusal();
+            end(hub, Redirection.STATUS);
+        }
     }
 
     /// Ends the call from the server side.
@@ -301,6 +318,12 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
             close(hub);
             sender.abort();
         }
+    }
+
+    @Override
+    public void abort() {
+        close(dispatcher.hub());
+        sender.abort();
     }
 
     private void timeTransfer(WatchMessage message, boolean endsResponse) {

@@ -1,6 +1,7 @@
 package dev.cetera.rpc.watch;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.node.Availability;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.node.Node;
@@ -20,6 +21,8 @@ public interface WatchContext {
 
     /// Returns whether this member knows a leader.
     boolean hasLeader();
+
+    Availability availability();
 
     /// Resolves a token to its user. The callback is refused if the token is invalid.
     void identify(String token, Callback<Caller> callback);
@@ -54,6 +57,11 @@ public interface WatchContext {
             @Override
             public boolean hasLeader() {
                 return node.hasLeader();
+            }
+
+            @Override
+            public Availability availability() {
+                return node.availability();
             }
 
             @Override

@@ -102,6 +102,7 @@ public final class WatchDispatcher {
     private int pagesInFlight;
     private long nextTickNanos;
     private long nextLeaderCheckNanos;
+    private long availableNanos;
     private int checksWithoutLeader;
     /// The value of [WatchContext#permissionsRevision] at which all watches were last authorized.
     private long authorizedRevision;
@@ -128,6 +129,7 @@ public final class WatchDispatcher {
         this.headers = new WatchHeaders(context);
         this.nextTickNanos = time.nanos();
         this.nextLeaderCheckNanos = nextTickNanos + electionTimeoutNanos;
+        this.availableNanos = nextTickNanos;
     }
 
     // Methods for the member
@@ -261,6 +263,7 @@ public final class WatchDispatcher {
             nextTickNanos = now + TICK_NANOS;
             hub.tick(now);
             checkLeader(now);
+            redirectIfUnavailable(now);
             List.copyOf(transferringCalls).forEach(call -> call.checkTransfer(hub, now));
             if (memory.isFull()) {
                 calls.forEach(WatchCall::evictIfStalled);
@@ -304,6 +307,10 @@ public final class WatchDispatcher {
         }
     }
 
+    WatchHub hub() {
+        return hub;
+    }
+
     WatchContext context() {
         return context;
     }
@@ -330,6 +337,20 @@ public final class WatchDispatcher {
             historyReaders.execute(() -> read(page));
         }
         return startedAny;
+    }
+
+    /// A client may come back, or have no other member, so calls last longer as the fault does.
+    private void redirectIfUnavailable(long now) {
+        if (!context.availability().isUnavailable()) {
+            availableNanos = now;
+            return;
+        }
+        long lifetimeNanos = Math.min((now - availableNanos + electionTimeoutNanos) / 5, 2 * electionTimeoutNanos);
+        for (var call : List.copyOf(calls)) {
+            if (!call.requiresLeader() || checksWithoutLeader < MAX_CHECKS_WITHOUT_LEADER - 1) {
+                call.redirect(hub, now - lifetimeNanos);
+            }
+        }
     }
 
     private void checkLeader(long now) {

@@ -74,6 +74,29 @@ final class LongResponsesTest {
     }
 
     @Test
+    void unreadResponseCountsAsUnsentAndMakesTheNextOneWait() throws Exception {
+        try (var fixture = new GatewayServer(60_000)) {
+            var server = fixture.server;
+            var timeout = Duration.ofSeconds(30);
+            server.node.streamedRange = new LazyValues(400, 200_000);
+            try (var _ = fixture.sendRangeWithoutReading()) {
+                await("two chunks count", timeout, () -> server.unsentBytes() > 400_000);
+                server.addUnsentBytes(ClientMemory.UNSENT_BYTES);
+                var waitingValues = new LazyValues(400, 200_000);
+                server.node.streamedRange = waitingValues;
+                try (var _ = fixture.sendRangeWithoutReading()) {
+                    await("the second waits", timeout, server::hasWaitingResponses);
+                    assertThat(waitingValues.producedBytes).hasValue(0);
+                }
+            }
+            await(
+                    "all is returned",
+                    timeout,
+                    () -> server.unsentBytes() == ClientMemory.UNSENT_BYTES && !server.hasWaitingResponses());
+        }
+    }
+
+    @Test
     void streamedRangeIsOneJsonObject() throws Exception {
         try (var fixture = new GatewayServer(60_000)) {
             fixture.server.node.streamedRange = new LazyValues(5_000, 1_000);

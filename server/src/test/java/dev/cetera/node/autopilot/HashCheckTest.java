@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.cluster.Member;
 import dev.cetera.mvcc.KvHash;
-import dev.cetera.node.task.PeerHashes;
-import dev.cetera.node.task.PeerHashes.PeerHash;
+import dev.cetera.node.integrity.PeerHashes;
+import dev.cetera.node.integrity.PeerHashes.PeerHash;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

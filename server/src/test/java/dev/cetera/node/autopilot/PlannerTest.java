@@ -108,7 +108,7 @@ class PlannerTest {
         for (var notServing : List.of(
                 member(3, false, report().setStarting(true), 0),
                 member(3, false, report().setStalled(true), 0),
-                new ObservedMember(voter(3).member(), report().build(), -1, true))) {
+                new ObservedMember(voter(3).member(), report().build(), -1, true, false))) {
             members.set(2, notServing);
             assertThat(observation().failureTolerance()).isZero();
         }
@@ -134,7 +134,7 @@ class PlannerTest {
         assertThat(plan().waitReasons())
                 .singleElement()
                 .asString()
-                .contains("2 (m2) is unreachable", "--force-new-cluster");
+                .contains("2 (m2) is unreachable", "cluster recover");
     }
 
     @Test
@@ -180,6 +180,18 @@ class PlannerTest {
 
         members.set(2, unreachableVoter(3));
         assertThat(plan().step()).isNull();
+    }
+
+    @Test
+    void aMajorityThatDependsOnEtcdReplacesNoDivergedMember() {
+        members.set(1, new ObservedMember(voter(2).member(), MemberReport.getDefaultInstance(), 0, false, true));
+        members.set(2, member(3, false, report().setDiverged(true), 0));
+        self = 3;
+        assertThat(plan().step()).isNull();
+        assertThat(plan().waitReasons()).singleElement().asString().startsWith("waiting for an operator");
+
+        members.addAll(List.of(voter(4), voter(5)));
+        assertThat(plan().step()).isInstanceOf(Plan.StopForRepair.class);
     }
 
     @Test

@@ -7,11 +7,18 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.apply.StateLimits;
+import dev.cetera.http.Request;
+import dev.cetera.http.Response;
+import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.index.IndexLimits;
+import dev.cetera.logs.LogLines;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.StoreLimits;
 import dev.cetera.node.engine.Engine.Stage;
 import dev.cetera.node.engine.InMemoryCluster.TestMember;
 import dev.cetera.node.spi.NodeLimits;
+import io.netty.handler.codec.http.DefaultHttpHeaders;
+import java.util.ArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -98,6 +105,40 @@ class ApplyBackpressureTest {
         assertThat(revision(fullMember)).isEqualTo(startRevision + 1);
         assertThat(fullMember.get("0/0")).isNull();
         assertThat(fullMember.fatalErrors).isEmpty();
+    }
+
+    private Response get(TestMember member, String path, String query) throws Exception {
+        var responses = new ArrayList<Response>();
+        OpsRoutes.forMetricsPort(member.node(), new Metrics(Metrics.Detail.BASIC), () -> false)
+                .serve(new Request("GET", path, query, new DefaultHttpHeaders(), ByteString.EMPTY), responses::add);
+        cluster.advanceTime(8_000);
+        return responses.getFirst();
+    }
+
+    @Test
+    void healthAndLogNameTheDiskThatIsTooFullForALargeEntry() throws Exception {
+        cluster.release = "3.5.37";
+        cluster.clusterVersion = "3.5.0";
+        cluster.members.values().forEach(member -> member.configure("initial-cluster-release", "3.5"));
+        start(5_000);
+        var member = cluster.leader();
+        member.disk.limitCapacity(member.disk.usedBytes());
+        member.propose(delete("0", "a"));
+        cluster.runUntilIdle();
+
+        try (var log = new LogLines("etcdserver")) {
+            member.put("refused", "");
+            assertThat(log.lines)
+                    .anyMatch(line -> line.contains(member.config.memberDir() + " is out of disk space"))
+                    .noneMatch(line -> line.contains("-Xmx"));
+        }
+        assertThat(get(member, "/health", "").body().toStringUtf8()).contains("false", "DISK FULL");
+        assertThat(get(member, "/readyz", "").body().toStringUtf8()).contains("the disk of the data directory is full");
+        assertThat(get(member, "/health", "serializable=true").status()).isEqualTo(200);
+
+        member.disk.limitCapacity(Long.MAX_VALUE);
+        cluster.advanceTime(2_000);
+        assertThat(get(member, "/health", "").status()).isEqualTo(200);
     }
 
     /// Applies a large delete that makes no progress for `seconds`, and returns whether the leader has kept its role.

@@ -17,6 +17,7 @@ import dev.cetera.mvcc.RangeQuery;
 import dev.cetera.mvcc.RangeResult;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
+import dev.cetera.node.ForwarderTerm;
 import dev.cetera.node.Node;
 import dev.cetera.node.Progress;
 import dev.cetera.node.SnapshotSource;
@@ -148,6 +149,9 @@ public final class InMemoryCluster implements AutoCloseable {
                             .withCompactionScheduler(_ -> compactionDue = true)
                             .withOnPublished(() -> publishCount++)
                             .withOnRemoved(() -> removalCount++));
+            engine.failover()
+                    .barrier()
+                    .waitByRunning(() -> engine().runBatch(Engine.Stage.WAL) || engine().runBatch(Engine.Stage.RAFT));
             publishCount = 0;
         }
 
@@ -254,6 +258,11 @@ public final class InMemoryCluster implements AutoCloseable {
         }
 
         @Override
+        public boolean supportsFailover(long member) {
+            return announcesFailover;
+        }
+
+        @Override
         public boolean receivesFrom(long member) {
             var other = byId(member);
             return other != null && isLinkOpen.test(new Link(other, from));
@@ -302,6 +311,9 @@ public final class InMemoryCluster implements AutoCloseable {
     public final Map<String, TestMember> members = new LinkedHashMap<>();
     private final List<SentMessage> inFlight = new ArrayList<>();
     private final ArrayDeque<SentSnapshot> snapshotsInFlight = new ArrayDeque<>();
+
+    /// Whether members announce the failover extensions to each other.
+    boolean announcesFailover;
 
     /// Databases that were delivered.
     int snapshotsDelivered;
@@ -592,14 +604,14 @@ public final class InMemoryCluster implements AutoCloseable {
         }
 
         @Override
-        public CompletableFuture<Long> renew(dev.cetera.cluster.Member leader, long leaseId) {
+        public CompletableFuture<Long> renew(dev.cetera.cluster.Member leader, long leaseId, ForwarderTerm forwarder) {
             leaseRequests++;
             var testMember = reachable(leader);
             if (testMember == null) {
                 return noResponse();
             }
             var future = new CompletableFuture<Long>();
-            testMember.engine().tasks().renewAsPrimary(leaseId, FutureCallback.of(future::complete, future));
+            testMember.engine().tasks().renewAsPrimary(leaseId, forwarder, FutureCallback.of(future::complete, future));
             return future;
         }
 

@@ -17,6 +17,7 @@ import dev.cetera.config.Settings;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.OpenMode;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.node.ForwarderTerm;
 import dev.cetera.node.bootstrap.ClusterHistory;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.PeerClient;
@@ -102,8 +103,8 @@ class JoinerTest {
         }
 
         @Override
-        public CompletableFuture<Long> renew(Member leader, long lease) {
-            return NONE.renew(leader, lease);
+        public CompletableFuture<Long> renew(Member leader, long lease, ForwarderTerm forwarder) {
+            return NONE.renew(leader, lease, forwarder);
         }
 
         @Override

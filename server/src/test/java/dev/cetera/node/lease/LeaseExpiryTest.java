@@ -33,6 +33,7 @@ class LeaseExpiryTest {
                     machine,
                     _ -> {},
                     () -> true,
+                    () -> false,
                     () -> Releases.DEFAULT);
             var expiry = new LeaseExpiry(
                     machine.lessor(), machine.alarms(), rejectingProposer, time, new Metrics(Metrics.Detail.BASIC));

@@ -8,6 +8,7 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Membership;
 import dev.cetera.disk.FakeDisk;
+import dev.cetera.node.ForwarderTerm;
 import dev.cetera.node.apply.AppliedIndexWaiters;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.engine.Engine.Stage;
@@ -156,6 +157,28 @@ class LeaseRouterTest {
     }
 
     @Test
+    void onlyVoterOfLeadersTermReplacesQuorumCheck() throws Exception {
+        try (var cluster = clusterWithLease()) {
+            var leader = cluster.leader();
+            long follower = cluster.follower().state().memberId();
+            long term = leader.state().status().term();
+            var valid = new ForwarderTerm(follower, term);
+            cluster.partition(leader);
+            for (var forwarder : List.of(
+                    valid,
+                    new ForwarderTerm(follower, term + 1),
+                    new ForwarderTerm(leader.state().memberId(), term),
+                    new ForwarderTerm(99, term),
+                    ForwarderTerm.NONE)) {
+                var renewal = new RecordingCallback<Long>();
+                leader.engine().tasks().renewAsPrimary(LEASE, ForwarderTerm.parse(forwarder.text()), renewal);
+                cluster.runUntilIdle();
+                assertThat(renewal.values).as("%s", forwarder).hasSize(forwarder.equals(valid) ? 1 : 0);
+            }
+        }
+    }
+
+    @Test
     void keepAliveWithoutLeaderFailsWithNoLeader() throws Exception {
         try (var cluster = clusterWithLease()) {
             var follower = cluster.follower();
@@ -204,17 +227,20 @@ class LeaseRouterTest {
     }
 
     @Test
-    void timelyKeepAliveSucceedsDespiteLeaderApplyLag() throws Exception {
+    void timelyKeepAliveDefersExpiryWhileItWaitsForAQuorum() throws Exception {
         try (var cluster = clusterWithLease()) {
             var leader = cluster.leader();
             for (var member : cluster.members.values()) {
-                cluster.advanceTime(8_000);
-                leader.stalledStages.add(Engine.Stage.APPLY);
-                leader.put("other", "value");
+                renew(leader);
                 cluster.runUntilIdle();
+                cluster.advanceTime(8_000);
+                leader.stalledStages.add(Engine.Stage.RAFT);
                 var renewal = renew(member);
-                cluster.advanceTime(4_000);
-                assertThat(renewal.isPending()).isTrue();
+                cluster.time.advanceWithoutTick(4_000);
+                leader.engine().timers().sweep();
+                assertThat(renewal.isPending())
+                        .as("a follower completes the quorum")
+                        .isEqualTo(member == leader);
                 leader.stalledStages.clear();
                 cluster.runUntilIdle();
                 assertThat(renewal.values).as("asked at " + member.name).containsExactly(TTL);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.api.Refusal;
 import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.node.raft.PendingProposals.Waiter;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class PendingProposalsTest {
@@ -41,5 +42,20 @@ class PendingProposalsTest {
         proposals.expire(105, startedNanos -> startedNanos == 10 ? Refusal.TIMED_OUT_LEADER_FAILED : Refusal.TIMED_OUT);
         assertThat(early.refusals).containsExactly(Refusal.TIMED_OUT_LEADER_FAILED);
         assertThat(late.isPending()).isTrue();
+    }
+
+    @Test
+    void anAppliedWriteWhoseResponseIsDelayedIsNotLost() {
+        for (long id = 1; id <= 2; id++) {
+            var repetition = new Repetition(new RaftLoop.Input.Propose(id, new byte[1], 0, 100), () -> false);
+            assertThat(proposals.register(
+                            id, new Waiter<>(new RecordingCallback<>(), 1, 0, 100, new AtomicLong(), repetition)))
+                    .isNull();
+            assertThat(proposals.fence(id, 3)).isTrue();
+        }
+        proposals.onApplied(1, 10, 0, 0);
+        assertThat(proposals.takeLost(4))
+                .extracting(RaftLoop.Input.Propose::requestId)
+                .containsExactly(2L);
     }
 }

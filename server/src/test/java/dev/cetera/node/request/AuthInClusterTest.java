@@ -19,10 +19,12 @@ import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.AuthEnableRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
 import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
+import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.AuthenticateResponse;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.CompactionResponse;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
 import dev.cetera.api.etcdserverpb.MemberUpdateRequest;
 import dev.cetera.api.etcdserverpb.MemberUpdateResponse;
@@ -96,6 +98,38 @@ class AuthInClusterTest {
 
     private static ByteString rootPasswordHash(InMemoryCluster.TestMember member) {
         return requireNonNull(member.engine().machine().authStore().current().passwordHash("root"));
+    }
+
+    @Test
+    void renewalWithATokenDoesNotWaitForTheApplier() throws Exception {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
+            cluster.leader().propose(SteppedEngine.grant(7, 5));
+            cluster.leader().propose(SteppedEngine.put("lock", "held", 7));
+            enableAuth(cluster);
+            var login = new RecordingCallback<AuthenticateResponse>();
+            nodeOf(cluster.leader())
+                    .authenticate(
+                            AuthenticateRequest.newBuilder()
+                                    .setName("root")
+                                    .setPassword("pw")
+                                    .build(),
+                            login);
+            cluster.runUntilIdle();
+            cluster.members.values().forEach(member -> member.stalledStages.add(Engine.Stage.APPLY));
+            cluster.leader().put("key", "value");
+            cluster.runUntilIdle();
+
+            for (var member : cluster.members.values()) {
+                var caller = new RecordingCallback<Caller>();
+                nodeOf(member).resolveToken(login.values.getFirst().getToken(), caller);
+                var renewal = new RecordingCallback<LeaseKeepAliveResponse>();
+                nodeOf(member).asCaller(caller.values.getFirst()).leaseRenew(7, renewal);
+                cluster.runUntilIdle();
+                assertThat(renewal.values)
+                        .extracting(LeaseKeepAliveResponse::getTTL)
+                        .containsExactly(5L);
+            }
+        }
     }
 
     @Test

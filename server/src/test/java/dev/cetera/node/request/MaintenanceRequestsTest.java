@@ -1,5 +1,6 @@
 package dev.cetera.node.request;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,6 +13,7 @@ import dev.cetera.api.etcdserverpb.DefragmentResponse;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.HashResponse;
 import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
 import dev.cetera.node.BlockingExecutor;
@@ -95,15 +97,19 @@ class MaintenanceRequestsTest {
         }
     }
 
-    /// A closed snapshot simulates one with an unreadable page.
     @Test
     void unreadableBackendSnapshotIsFatal() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
+            member.put("key", "to be damaged");
+            member.runUntilIdle();
             var snapshot = new RecordingCallback<SnapshotSource>();
             nodeOf(member).snapshot(snapshot);
-            var image = snapshot.values.getFirst();
-            image.close();
-            assertThatThrownBy(() -> image.read(ByteBuffer.allocate(1))).isInstanceOf(IllegalStateException.class);
+            var file = new String(disk.bytes(SteppedEngine.DB_FILE), ISO_8859_1);
+            disk.flipBit(SteppedEngine.DB_FILE, file.indexOf("to be damaged"), 0);
+            try (var image = snapshot.values.getFirst()) {
+                assertThatThrownBy(() -> image.read(ByteBuffer.allocate(file.length())))
+                        .isInstanceOf(CorruptionException.class);
+            }
             assertThat(member.fatalErrors).hasSize(1);
         }
     }

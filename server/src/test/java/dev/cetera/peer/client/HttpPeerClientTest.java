@@ -17,6 +17,7 @@ import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.EventLoops;
 import dev.cetera.net.UnopenableChannel;
 import dev.cetera.node.Callback;
+import dev.cetera.node.ForwarderTerm;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.testkit.Await;
@@ -130,8 +131,8 @@ class HttpPeerClientTest {
     @Test
     void renewsLeasesAndFetchesTimeToLive() throws Exception {
         grant(7, 60);
-        assertThat(get(client.renew(member, 7))).isEqualTo(60);
-        assertThat(get(client.renew(member, 8))).isZero();
+        assertThat(get(client.renew(member, 7, ForwarderTerm.NONE))).isEqualTo(60);
+        assertThat(get(client.renew(member, 8, ForwarderTerm.NONE))).isZero();
         var timeToLive = get(client.timeToLive(
                 member, LeaseTimeToLiveRequest.newBuilder().setID(7).build()));
         assertThat(timeToLive.getTTL()).isEqualTo(60);
@@ -141,9 +142,10 @@ class HttpPeerClientTest {
         assertThat(missingLease.getTTL()).isEqualTo(-1);
         assertThat(missingLease.getID()).isEqualTo(8);
         server.node.hasLeader = false;
-        assertThat(failure(client.renew(member, 7))).hasMessage("lease: unknown error(not a primary lessor)");
+        assertThat(failure(client.renew(member, 7, ForwarderTerm.NONE)))
+                .hasMessage("lease: unknown error(not a primary lessor)");
         server.node.lagging = true;
-        assertThat(failure(client.renew(member, 7)))
+        assertThat(failure(client.renew(member, 7, ForwarderTerm.NONE)))
                 .hasMessage("waiting for node to catch up its applied index has timed out");
     }
 
@@ -190,7 +192,7 @@ class HttpPeerClientTest {
         grant(7, 60);
         var renewals = new ArrayList<CompletableFuture<Long>>();
         for (int i = 0; i < 2000; i++) {
-            renewals.add(client.renew(member, 7));
+            renewals.add(client.renew(member, 7, ForwarderTerm.NONE));
         }
         for (var future : renewals) {
             assertThat(get(future)).isEqualTo(60);
@@ -248,7 +250,7 @@ class HttpPeerClientTest {
                         .server())
                 .isEqualTo("3.3.27");
         var fakeServer = startFakeServer(_ -> response("404 Not Found", "lease not found\n"));
-        assertThat(get(client.renew(memberAt(fakeServer.url, server.url()), 7)))
+        assertThat(get(client.renew(memberAt(fakeServer.url, server.url()), 7, ForwarderTerm.NONE)))
                 .as("a lease that is gone is an answer")
                 .isZero();
     }
@@ -345,9 +347,11 @@ class HttpPeerClientTest {
             assertThat(view).as(testCase.getKey()).hasMessageStartingWith("could not ");
         }
         var leases = startFakeServer(_ -> ok("\b\u0007\u0010\u0009"));
-        assertThat(failure(client.renew(memberAt(leases.url), 7))).hasMessage("lease: renew id mismatch");
+        assertThat(failure(client.renew(memberAt(leases.url), 7, ForwarderTerm.NONE)))
+                .hasMessage("lease: renew id mismatch");
         var protobuf = startFakeServer(_ -> ok("\u0008"));
-        assertThat(failure(client.renew(memberAt(protobuf.url), 7))).hasMessageStartingWith("lease: ");
+        assertThat(failure(client.renew(memberAt(protobuf.url), 7, ForwarderTerm.NONE)))
+                .hasMessageStartingWith("lease: ");
         var noCluster = startFakeServer(_ -> ok("[]"));
         assertThat(failure(client.members(noCluster.url)))
                 .hasMessage(
@@ -464,7 +468,8 @@ class HttpPeerClientTest {
                 .containsIgnoringCase("\r\nX-Etcd-Cluster-Id: c1\r\n")
                 .containsIgnoringCase("\r\nContent-Length: 14\r\n")
                 .doesNotContainIgnoringCase("upgrade");
-        assertThat(failure(client.renew(memberAt(fakeServer.url), 5))).isNotNull();
+        assertThat(failure(client.renew(memberAt(fakeServer.url), 5, ForwarderTerm.NONE)))
+                .isNotNull();
         assertThat(fakeServer.requests.get(1))
                 .startsWith("POST /leases HTTP/1.1\r\n")
                 .containsIgnoringCase("\r\nContent-Type: application/protobuf\r\n")

@@ -11,6 +11,8 @@ final class PeerUrlTest {
             http://127.0.0.1:2380   | http://127.0.0.1:2380
             HTTP://Host-1:2380      | http://Host-1:2380
             https://[::1]:2380      | https://[::1]:2380
+            http://[fe80::1%25br-x]:1 | http://[fe80::1%25br-x]:1
+            http://[fe80::1%2525]:1 | http://[fe80::1%2525]:1
             ' http://a:1 '          | http://a:1
             127.0.0.1:2380          |
             http://127.0.0.1        |

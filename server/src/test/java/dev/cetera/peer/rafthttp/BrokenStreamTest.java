@@ -5,11 +5,14 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.cluster.Member;
+import dev.cetera.heap.HeapPlan;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.net.EventLoops;
 import dev.cetera.peer.client.Dialer;
 import dev.cetera.peer.client.PeerUrl;
+import dev.cetera.raft.Entry;
+import dev.cetera.raft.EntryType;
 import dev.cetera.raft.Message;
 import dev.cetera.raftpb.MessageCodec;
 import dev.cetera.tls.ClientTls;
@@ -20,6 +23,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -177,6 +181,16 @@ final class BrokenStreamTest {
     }
 
     @Test
+    void entriesForAnUnresponsivePeerAreBoundedAndCountInTheHeapPool() {
+        startFakePeer((socket, request) -> {});
+        int entryBytes = 4 << 20;
+        var entry = new Entry(3, 1, EntryType.NORMAL, new byte[entryBytes]);
+        member.peerTransport.send(Collections.nCopies(60, new Message.Append(2, 1, 3, 0, 0, List.of(entry), 0)));
+        long limitBytes = HeapPlan.CURRENT.bytes(HeapPlan.Budget.OUTBOUND_MESSAGES);
+        assertThat(eventLoops.heapPool().usedBytes()).isBetween((long) entryBytes, limitBytes + 2L * entryBytes);
+    }
+
+    @Test
     void nextResolvedAddressIsTriedAfterConnectionRefused() throws IOException {
         var addresses = new InetAddress[] {InetAddress.ofLiteral("127.0.0.2"), InetAddress.ofLiteral("127.0.0.1")};
         var dialer = new Dialer(
@@ -195,7 +209,7 @@ final class BrokenStreamTest {
         var urls = new UrlPicker(List.of(new PeerUrl("http", "two", serverSocket.getLocalPort())));
         var loop = eventLoops.clientLoops().next();
         var reader = new StreamReader(
-                2, StreamType.MESSAGE, new PeerStatus(2, time, log, () -> {}), urls, peerContext, loop);
+                2, StreamType.MESSAGE, new PeerStatus(2, time, log, () -> {}), urls, peerContext, loop, () -> {});
         loop.execute(reader::start);
         serverSocket.setSoTimeout((int) TIMEOUT.toMillis());
         try (var socket = serverSocket.accept()) {
@@ -220,5 +234,16 @@ final class BrokenStreamTest {
         await("more attempts", TIMEOUT, () -> streamRequests.get() > 4);
         assertThat(member.raftReceiver.removed).isFalse();
         assertThat(member.peerTransport.activeSince(2)).isEmpty();
+    }
+
+    @Test
+    void aFencedProposalWithoutAStreamGoesToAPathThatEtcdDoesNotServe() {
+        var posts = new ConcurrentLinkedQueue<String>();
+        startFakePeer((_, request) ->
+                request.lines().filter(line -> line.startsWith("POST")).forEach(posts::add));
+        member.peerTransport.send(
+                List.of(new Message.Propose(2, 1, 3, List.of(new Message.Payload(EntryType.NORMAL, new byte[1])))));
+        await("the request", TIMEOUT, () -> !posts.isEmpty());
+        assertThat(posts).containsExactly("POST /raft/fenced HTTP/1.1");
     }
 }

@@ -28,6 +28,7 @@ final class FakeRaftReceiver implements RaftReceiver {
     volatile Membership membership = new Membership(List.of(), Set.of(), null);
     volatile boolean queueFull;
     volatile boolean congested;
+    volatile boolean supportsFailover;
     volatile @Nullable String verificationError;
     volatile @Nullable CountDownLatch diskReady;
     final ConcurrentLinkedQueue<Message> received = new ConcurrentLinkedQueue<>();
@@ -172,5 +173,10 @@ final class FakeRaftReceiver implements RaftReceiver {
     @Override
     public void removed() {
         removed.set(true);
+    }
+
+    @Override
+    public boolean supportsFailover() {
+        return supportsFailover;
     }
 }

@@ -336,4 +336,23 @@ final class PeerTransportTest {
         awaitStreams(member2, 1);
         assertThat(member2.raftReceiver.received).isEmpty();
     }
+
+    @Test
+    void extensionsUseOnlyAStreamWhoseReaderHasAnnouncedThem() {
+        var announcing = member(1);
+        var plain = member(2);
+        announcing.raftReceiver.supportsFailover = true;
+        announcing.start(announcing.asMember(), plain.asMember());
+        plain.start(announcing.asMember(), plain.asMember());
+        awaitStreams(announcing, 2);
+        awaitStreams(plain, 1);
+
+        var last = new Message.TimeoutNow(2, 1, 3);
+        announcing.peerTransport.send(List.of(new Message.Health(2, 1, new byte[3]), last));
+        plain.peerTransport.send(List.of(new Message.Health(1, 2, new byte[3])));
+        await("the report", TIMEOUT, () -> announcing.raftReceiver.received.peek() instanceof Message.Health);
+        await("the last message", TIMEOUT, () -> plain.raftReceiver.received.contains(last));
+        assertThat(plain.raftReceiver.received).containsExactly(last);
+        assertThat(announcing.peerTransport.supportsFailover(2)).isFalse();
+    }
 }

@@ -26,6 +26,8 @@ import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.listener.TestServer;
 import dev.cetera.logs.LogLines;
+import dev.cetera.node.Availability;
+import dev.cetera.rpc.MetadataKeys;
 import dev.cetera.rpc.RequestParser;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -35,6 +37,8 @@ import java.io.ByteArrayInputStream;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
@@ -458,5 +462,23 @@ final class KvServiceTest {
                         .text()
                         .contains(
                                 "grpc_server_handled_total{grpc_code=\"DeadlineExceeded\",grpc_method=\"Range\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} 1\n"));
+    }
+
+    @Test
+    void onlyCallsThatNeedAQuorumAndWillBeRetriedAreRedirected() {
+        var availability = server.node.availability();
+        availability.set(Availability.State.NO_QUORUM);
+        var metadata = new Metadata();
+        metadata.put(MetadataKeys.FAILOVER, "true");
+        var retrying = kv.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(metadata));
+        try (var clock = Executors.newSingleThreadScheduledExecutor()) {
+            var _ = clock.scheduleAtFixedRate(() -> availability.tick(System.nanoTime()), 0, 10, TimeUnit.MILLISECONDS);
+
+            assertThat(errorStatus(() -> retrying.put(put("a"))).getDescription())
+                    .isEqualTo(Refusal.REDIRECTED);
+            var serializable = RangeRequest.newBuilder().setKey(bytes("a")).setSerializable(true);
+            assertThat(retrying.range(serializable.build()).getCount()).isZero();
+            assertThat(kv.put(put("a")).getHeader().getRevision()).isEqualTo(2);
+        }
     }
 }

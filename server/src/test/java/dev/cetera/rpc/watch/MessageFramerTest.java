@@ -60,6 +60,11 @@ class MessageFramerTest {
         @Override
         public void requestNext() {}
 
+        @Override
+        public void abort() {
+            throw new IllegalStateException("no response is sent in parts");
+        }
+
         DirectConnection.Frames framed() throws IOException {
             var messageFramer = new MessageFramer();
             messageFramer.add(message());

@@ -3,8 +3,10 @@ package dev.cetera.rpc.watch;
 import dev.cetera.api.Refusal;
 import dev.cetera.listener.TestServer;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Counter;
 import dev.cetera.mvcc.Changes;
 import dev.cetera.net.ConnectionTimeouts;
+import dev.cetera.node.Availability;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.rpc.RpcLimits;
@@ -24,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The watch service on a socket, backed by an in-memory history.
 final class WatchTestServer implements AutoCloseable, WatchContext {
+    private final Availability availability = new Availability(TimeSource.system(), 0, Runnable::run, new Counter());
     static final long CLUSTER_ID = 0xcafe_0000_0000_0001L;
     static final long MEMBER_ID = 0xbeef_0000_0000_0002L;
     static final long TERM = 7;
@@ -193,5 +196,10 @@ final class WatchTestServer implements AutoCloseable, WatchContext {
         if (failure != null) {
             throw new AssertionError("watching broke", failure);
         }
+    }
+
+    @Override
+    public Availability availability() {
+        return availability;
     }
 }

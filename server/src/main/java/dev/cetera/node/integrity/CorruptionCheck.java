@@ -1,4 +1,4 @@
-package dev.cetera.node.runtime;
+package dev.cetera.node.integrity;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
@@ -7,15 +7,12 @@ import dev.cetera.cluster.Membership;
 import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
 import dev.cetera.mvcc.KvHash;
-import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.StartException;
-import dev.cetera.node.engine.Engine;
+import dev.cetera.node.integrity.PeerHashes.PeerHash;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.PeerClient;
-import dev.cetera.node.task.PeerHashes;
-import dev.cetera.node.task.PeerHashes.PeerHash;
 import dev.cetera.version.Feature;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +42,7 @@ public final class CorruptionCheck {
     private volatile long agreedCompactRevision;
 
     /// The local operations that a check needs.
-    interface LocalState {
+    public interface LocalState {
         /// Hashes the keys at the current revision. This is slow, so it runs on another thread.
         CompletableFuture<KvHash> hash();
 
@@ -65,7 +62,7 @@ public final class CorruptionCheck {
         void raiseCorrupt(long member);
     }
 
-    CorruptionCheck(
+    public CorruptionCheck(
             long memberId,
             Supplier<Membership> members,
             PeerClient peerClient,
@@ -76,16 +73,6 @@ public final class CorruptionCheck {
         this.peerClient = peerClient;
         this.localState = localState;
         this.timeoutNanos = config.requestTimeoutNanos();
-    }
-
-    /// Creates the check for an engine's keys.
-    ///
-    /// @param executor the executor that computes hashes
-    public static CorruptionCheck of(Engine engine, BlockingExecutor executor) {
-        var state = engine.state();
-        var localHasher = new LocalHasher(state, engine.consensus(), engine.proposer(), executor);
-        return new CorruptionCheck(
-                state.memberId(), state::membership, engine.environment().peers(), localHasher, state.config());
     }
 
     // Initial check

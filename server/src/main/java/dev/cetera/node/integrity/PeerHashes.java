@@ -1,4 +1,4 @@
-package dev.cetera.node.task;
+package dev.cetera.node.integrity;
 
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.cluster.Member;

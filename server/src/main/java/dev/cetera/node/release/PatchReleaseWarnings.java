@@ -1,4 +1,4 @@
-package dev.cetera.node.task;
+package dev.cetera.node.release;
 
 import dev.cetera.cluster.MemberId;
 import dev.cetera.version.PatchDifferences;

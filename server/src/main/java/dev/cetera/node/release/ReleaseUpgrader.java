@@ -1,4 +1,4 @@
-package dev.cetera.node.task;
+package dev.cetera.node.release;
 
 import dev.cetera.apply.StateMachine;
 import dev.cetera.cluster.Member;
@@ -8,7 +8,6 @@ import dev.cetera.loop.RetryGuard;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Callback;
 import dev.cetera.node.raft.Proposer;
-import dev.cetera.node.release.ReleasePlan;
 import dev.cetera.node.spi.PeerClient.Versions;
 import dev.cetera.raft.ConfState;
 import dev.cetera.version.PresentedRelease;
@@ -64,7 +63,7 @@ public final class ReleaseUpgrader {
     /// Creates the task.
     ///
     /// @param autoUpgradeRelease the release of `--auto-upgrade-release`, or null
-    ReleaseUpgrader(
+    public ReleaseUpgrader(
             long memberId,
             @Nullable Version autoUpgradeRelease,
             StateMachine machine,
@@ -85,7 +84,7 @@ public final class ReleaseUpgrader {
     }
 
     /// Keeps the presented release if a downgrade is about to lower it. Must be called before that happens.
-    synchronized void keepReleaseIfDowngrading() {
+    public synchronized void keepReleaseIfDowngrading() {
         var target = machine.members().current().downgradeTarget();
         var presented = release.get();
         if (target != null && VersionPolicy.isUpgrade(target, presented.withoutPatch())) {
@@ -101,7 +100,7 @@ public final class ReleaseUpgrader {
     }
 
     /// Starts a round if one is due; called frequently once the member has caught up.
-    void check() {
+    public void check() {
         if (isRoundDue(machine.members().current())) {
             // A member that lags could otherwise propose a version that the cluster has left behind.
             linearize.accept(Callback.andThen(Callback.noop(), _ -> runRound()));

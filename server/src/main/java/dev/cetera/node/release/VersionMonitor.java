@@ -1,4 +1,4 @@
-package dev.cetera.node.task;
+package dev.cetera.node.release;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.cluster.Member;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 /// the term of its round.
 ///
 /// Thread-safe: an atomic admits one round of requests at a time.
-final class VersionMonitor {
+public final class VersionMonitor {
     /// The interval between rounds. It is shorter than the 5 s after which members close an idle connection, so
     /// that the next round can reuse it.
     static final long ROUND_NANOS = 4_000_000_000L;
@@ -76,7 +76,7 @@ final class VersionMonitor {
     /// The membership that the last round queried.
     private volatile @Nullable Membership queriedMembership;
 
-    VersionMonitor(
+    public VersionMonitor(
             long memberId,
             Members members,
             PeerClient peerClient,
@@ -101,7 +101,7 @@ final class VersionMonitor {
 
     /// Starts a round if one is due; called frequently. A membership change also triggers a round, because every
     /// member publishes its name at startup and may now run the release that an upgrade was waiting for.
-    void check() {
+    public void check() {
         if (members.current().version() == null) {
             adoptLeadersVersion();
         }
@@ -128,7 +128,7 @@ final class VersionMonitor {
     }
 
     /// Starts a round immediately when this member becomes the leader.
-    void onNewTerm(long newTerm) {
+    public void onNewTerm(long newTerm) {
         term = newTerm;
         repeatRound.set(true);
         startRound();

@@ -1,9 +1,9 @@
-package dev.cetera.node.task;
+package dev.cetera.node.release;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.logs.LogLines;
-import dev.cetera.node.task.VersionMonitor.Release;
+import dev.cetera.node.release.VersionMonitor.Release;
 import dev.cetera.version.Version;
 import java.util.Arrays;
 import java.util.List;

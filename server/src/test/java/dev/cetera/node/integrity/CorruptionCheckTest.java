@@ -1,4 +1,4 @@
-package dev.cetera.node.runtime;
+package dev.cetera.node.integrity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -13,6 +13,7 @@ import dev.cetera.cluster.Membership;
 import dev.cetera.logs.LogLines;
 import dev.cetera.mvcc.KvHash;
 import dev.cetera.node.Callback;
+import dev.cetera.node.ForwarderTerm;
 import dev.cetera.node.StartException;
 import dev.cetera.node.engine.SteppedEngine;
 import dev.cetera.node.spi.PeerClient;
@@ -321,8 +322,8 @@ class CorruptionCheckTest {
         }
 
         @Override
-        public CompletableFuture<Long> renew(Member leader, long lease) {
-            return NONE.renew(leader, lease);
+        public CompletableFuture<Long> renew(Member leader, long lease, ForwarderTerm forwarder) {
+            return NONE.renew(leader, lease, forwarder);
         }
 
         @Override

@@ -1,8 +1,8 @@
-package dev.cetera.node.task;
+package dev.cetera.node.release;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.node.task.VersionMonitor.Release;
+import dev.cetera.node.release.VersionMonitor.Release;
 import dev.cetera.version.Version;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,0 +1,52 @@
+package dev.cetera.node.failover;
+
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// What a member reports to its peers several times in an election timeout. Immutable.
+///
+/// The encoding is a byte of flags and the two lists, each as a count byte and 8-byte IDs. Further bytes are ignored.
+///
+/// @param isServing whether it is in contact with a leader, or leads a quorum
+/// @param canLead whether it would serve promptly as the leader
+/// @param heard the peers from which it receives messages
+/// @param connected those of them that also receive its own
+record HealthReport(boolean isServing, boolean canLead, List<Long> heard, List<Long> connected) {
+    /// The number of peers whose IDs fit a message twice.
+    static final int MAX_PEERS = 60;
+
+    private static final int SERVING = 1;
+    private static final int CAN_LEAD = 2;
+
+    byte[] encode() {
+        var out = ByteBuffer.allocate(3 + Long.BYTES * (heard.size() + connected.size()));
+        out.put((byte) ((isServing ? SERVING : 0) | (canLead ? CAN_LEAD : 0)));
+        for (var ids : List.of(heard, connected)) {
+            out.put((byte) ids.size());
+            ids.forEach(out::putLong);
+        }
+        return out.array();
+    }
+
+    /// Returns null if the report is truncated.
+    static @Nullable HealthReport decode(byte[] bytes) {
+        var in = ByteBuffer.wrap(bytes);
+        try {
+            int flags = in.get();
+            return new HealthReport((flags & SERVING) != 0, (flags & CAN_LEAD) != 0, readIds(in), readIds(in));
+        } catch (BufferUnderflowException _) {
+            return null;
+        }
+    }
+
+    private static List<Long> readIds(ByteBuffer in) {
+        var ids = new ArrayList<Long>();
+        for (int count = Byte.toUnsignedInt(in.get()); count > 0; count--) {
+            ids.add(in.getLong());
+        }
+        return ids;
+    }
+}

@@ -1,0 +1,8 @@
+/// Detects members whose state differs from that of the others.
+///
+/// [CorruptionCheck] is etcd's comparison of key hashes, which [PeerHashes] fetches. [DivergenceCheck] compares only
+/// revisions, so it is cheap enough to run all the time.
+@NullMarked
+package dev.cetera.node.integrity;
+
+import org.jspecify.annotations.NullMarked;
