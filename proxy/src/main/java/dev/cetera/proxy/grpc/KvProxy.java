@@ -91,17 +91,22 @@ final class KvProxy {
         metrics.cacheMisses.increment();
         var entry = cache.reserve(caller, request);
         var firstAttempt = send(ranges, caller, request);
-        var result = firstAttempt.thenCompose(response -> hasMinRevision(response, minRevision)
-                ? CompletableFuture.completedFuture(response)
-                : send(
-                        ranges,
-                        caller,
-                        request.toBuilder().setSerializable(false).build()));
-        return UnaryRelay.propagateCancel(firstAttempt, result.whenComplete((response, _) -> {
+        var result = firstAttempt.thenCompose(response -> {
+            if (hasMinRevision(response, minRevision)) {
+                return CompletableFuture.completedFuture(response);
+            }
+            response.release();
+            return send(
+                    ranges, caller, request.toBuilder().setSerializable(false).build());
+        });
+        var relayed = new CompletableFuture<Payload>();
+        var _ = result.whenComplete((response, failure) -> {
             if (entry != null) {
                 cache.fill(entry, response == null || response.isSpooled() ? null : response);
             }
-        }));
+            UnaryRelay.complete(relayed, response, failure);
+        });
+        return UnaryRelay.propagateCancel(firstAttempt, relayed);
     }
 
     CompletableFuture<Payload> put(Credentials caller, PutRequest request) {
@@ -141,23 +146,19 @@ final class KvProxy {
         var result = new CompletableFuture<Payload>();
         var _ = call.whenComplete((response, failure) -> {
             invalidation.run();
-            if (failure == null) {
-                result.complete(response);
-            } else {
-                result.completeExceptionally(failure);
-            }
+            UnaryRelay.complete(result, response, failure);
         });
         return UnaryRelay.propagateCancel(call, result);
     }
 
     private <Q> CompletableFuture<Payload> send(Route<Q> route, Credentials caller, Q request) {
         var call = upstream.call(route.method(), route.requestMapper().apply(request), caller.settings());
-        return UnaryRelay.propagateCancel(call, call.thenApply(response -> {
+        return UnaryRelay.mapResponse(call, response -> {
             if (ordered) {
                 highestRevision.accumulateAndGet(revision(response), Math::max);
             }
             return route.responseMapper().apply(response);
-        }));
+        });
     }
 
     private static boolean hasMinRevision(Payload response, long revision) {

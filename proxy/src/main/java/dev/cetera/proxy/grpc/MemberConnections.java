@@ -17,6 +17,7 @@ import dev.cetera.endpoint.TlsContexts;
 import dev.cetera.golang.GoJson;
 import dev.cetera.heap.HeapPlan;
 import dev.cetera.heap.HeapPlan.Budget;
+import dev.cetera.heap.HeapPool;
 import dev.cetera.http.Response;
 import dev.cetera.logs.Log;
 import dev.cetera.proxy.grpc.call.Spool;
@@ -62,7 +63,7 @@ final class MemberConnections implements AutoCloseable {
             Runtime.getRuntime().availableProcessors(), ForkJoinPool.defaultForkJoinWorkerThreadFactory, null, true);
 
     /// @throws IllegalArgumentException if an endpoint or a TLS file is invalid
-    MemberConnections(Settings flags, List<String> endpoints, int maxSendBytes) {
+    MemberConnections(Settings flags, List<String> endpoints, int maxSendBytes, HeapPool heapPool) {
         var probeInterval = flags.get(ProxySetting.DIAL_KEEPALIVE_TIME);
         long maxReceiveBytes = flags.get(ProxySetting.MAX_RECV_BYTES) == 0
                 ? Integer.MAX_VALUE
@@ -86,11 +87,11 @@ final class MemberConnections implements AutoCloseable {
                                 ? TransportConfig.Probing.ALL
                                 : TransportConfig.Probing.WITH_OPEN_CALLS,
                         maxSendBytes,
-                        (int) Math.min(maxReceiveBytes, HeapPlan.CURRENT.bytes(Budget.PROXY_RESPONSE)),
+                        (int) Math.min(maxReceiveBytes, HeapPlan.CURRENT.guaranteedBytes(Budget.PROXY_RESPONSE)),
                         callbackPool,
                         Map::of,
                         (_, _, _, _, _) -> {}),
-                new Spool(maxReceiveBytes));
+                Spool.create(maxReceiveBytes, heapPool));
         upstream = new Upstream(client);
         var syncInterval = flags.get(ProxySetting.ENDPOINTS_AUTO_SYNC_INTERVAL);
         if (syncInterval.isPositive()) {
@@ -158,7 +159,7 @@ final class MemberConnections implements AutoCloseable {
         boolean secure = address.secure() || (encrypted && !address.cleartext());
         return address.isSocketFile()
                 ? (secure ? "unixs://" : "unix://") + address.host()
-                : (secure ? "https://" : "http://") + address.authority();
+                : (secure ? "https://" : "http://") + address.urlAuthority();
     }
 
     /// Returns the response of `/health`: whether a linearizable read succeeds within a second.

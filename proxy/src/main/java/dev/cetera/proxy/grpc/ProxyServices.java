@@ -144,7 +144,7 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
             var removePrefix = Encoded.transformer(LeaseTimeToLiveResponse.parser(), namespace::removePrefix);
             addUnary(timeToLive, (caller, request) -> {
                 var call = upstream.call(timeToLive, request, caller.settings());
-                return UnaryRelay.propagateCancel(call, call.thenApply(removePrefix));
+                return UnaryRelay.mapResponse(call, removePrefix);
             });
         }
     }

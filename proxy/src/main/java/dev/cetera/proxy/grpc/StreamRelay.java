@@ -69,6 +69,7 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
     private void requestNext() {
         if (awaitsClient && call.isReady()) {
             awaitsClient = false;
+            setUnsentBytes(0);
             Objects.requireNonNull(stream).request(1);
         }
     }
@@ -76,7 +77,10 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
     @Override
     public void onCancel() {
         super.onCancel();
-        route.thread().execute(() -> end(Status.CANCELLED));
+        route.thread().execute(() -> {
+            end(Status.CANCELLED);
+            setUnsentBytes(0); // a response may have been counted meanwhile
+        });
     }
 
     private void end(Status status) {
@@ -109,10 +113,15 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
         @Override
         public void onMessage(Payload message) {
             if (ended) {
+                message.release();
                 return;
             }
             try {
-                call.sendMessage(route.responseMapper().apply(message).toByteString());
+                var response = route.responseMapper().apply(message);
+                var bytes = response.toByteString();
+                response.release();
+                setUnsentBytes(bytes.size());
+                call.sendMessage(bytes);
                 awaitsClient = true;
                 requestNext();
             } catch (StatusRuntimeException e) {

@@ -13,6 +13,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import java.io.InputStream;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Serves one unary call with an [Operation]. If the client cancels or its deadline expires, the operation and its
@@ -62,10 +63,34 @@ final class UnaryRelay<Q extends Message> extends SingleRequestListener<Q, ByteS
         return dependent;
     }
 
+    /// Returns a future for the changed response of a call. Canceling it cancels the call, or releases the response.
+    static CompletableFuture<Payload> mapResponse(CompletableFuture<Payload> call, UnaryOperator<Payload> change) {
+        var result = new CompletableFuture<Payload>();
+        var _ = call.thenApply(change).whenComplete((response, failure) -> complete(result, response, failure));
+        return propagateCancel(call, result);
+    }
+
+    /// Completes a future, or releases the response if the future was canceled.
+    static void complete(CompletableFuture<Payload> result, @Nullable Payload response, @Nullable Throwable failure) {
+        if (response == null) {
+            result.completeExceptionally(failure);
+        } else if (!result.complete(response)) {
+            response.release();
+        }
+    }
+
     @Override
     public void begin(Q request) {
         pending = operation.run(caller, request);
-        var _ = pending.whenComplete(this::respond);
+        var _ = pending.whenComplete((response, failure) -> {
+            try {
+                respond(response, failure);
+            } finally {
+                if (response != null) {
+                    response.release();
+                }
+            }
+        });
     }
 
     private synchronized void respond(@Nullable Payload response, @Nullable Throwable failure) {
@@ -103,7 +128,7 @@ final class UnaryRelay<Q extends Message> extends SingleRequestListener<Q, ByteS
         private Payload remaining;
 
         ChunkSource(Payload response) {
-            remaining = response;
+            remaining = response.retain();
         }
 
         @Override
@@ -115,10 +140,13 @@ final class UnaryRelay<Q extends Message> extends SingleRequestListener<Q, ByteS
 
         @Override
         public void onSent() {
+            remaining.release();
             call.close(Status.OK, new Metadata());
         }
 
         @Override
-        public void onDropped() {}
+        public void onDropped() {
+            remaining.release();
+        }
     }
 }

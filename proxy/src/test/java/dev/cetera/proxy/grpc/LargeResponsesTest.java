@@ -7,6 +7,7 @@ import static dev.cetera.proxy.grpc.WatchCoalescingTest.subscribe;
 import static dev.cetera.rpc.GrpcRequests.bytes;
 import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
 import static dev.cetera.rpc.GrpcRequests.rangeRequest;
+import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,8 +22,10 @@ import dev.cetera.api.mvccpb.Event;
 import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.embed.RunningMember;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -59,6 +62,14 @@ class LargeResponsesTest {
         return proxy;
     }
 
+    private static boolean hasSpoolFile() {
+        try {
+            return Files.readString(Path.of("/proc/self/maps")).contains("cetera-proxy-");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     private static void assertAllKeys(List<KeyValue> kvs) {
         assertThat(kvs.stream().map(kv -> kv.getKey().toStringUtf8())).containsExactlyElementsOf(NAMES);
         assertThat(kvs.stream().allMatch(kv -> kv.getValue().equals(bytes(VALUE))))
@@ -92,6 +103,7 @@ class LargeResponsesTest {
                     .getResponses(0)
                     .getResponseRange()
                     .getKvsList());
+            await("the files are freed", Duration.ofSeconds(30), () -> !hasSpoolFile());
         }
     }
 
@@ -115,7 +127,7 @@ class LargeResponsesTest {
                     .deleteRange(deleteRangeRequest(ALL_KEYS.getKey(), ALL_KEYS.getRangeEnd()));
             for (int i = 0; i < 2; i++) {
                 var fragments = nextFragments(stream);
-                assertThat(i > 0 || Files.readString(Path.of("/proc/self/maps")).contains("cetera-proxy-"))
+                assertThat(i > 0 || hasSpoolFile())
                         .as("spooled while a watcher needs it")
                         .isTrue();
                 assertThat(fragments.size() > 1).isEqualTo(fragments.getFirst().getWatchId() == fragmentedWatchId);
@@ -127,6 +139,7 @@ class LargeResponsesTest {
 
             long nextRevision = put(proxy.channel(), "k000", "v");
             assertThat(stream.next().getEvents(0).getKv().getModRevision()).isEqualTo(nextRevision);
+            await("the files are freed", Duration.ofSeconds(30), () -> !hasSpoolFile());
         }
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.config.CommandLine;
+import dev.cetera.heap.HeapPool;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import java.nio.file.Path;
@@ -25,6 +26,6 @@ final class MemberConnectionsTest {
     private static void open(TestCa.SignedCertificate client) {
         var args = List.of("grpc-proxy", "start", "--cert=" + client.certificate(), "--key=" + client.key());
         var settings = ((CommandLine.Outcome.Proxy) CommandLine.read(args, Map.of())).settings();
-        new MemberConnections(settings, List.of("127.0.0.1:1"), 1 << 20).close();
+        new MemberConnections(settings, List.of("127.0.0.1:1"), 1 << 20, new HeapPool(0)).close();
     }
 }

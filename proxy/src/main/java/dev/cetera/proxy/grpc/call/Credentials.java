@@ -22,7 +22,7 @@ public record Credentials(Map<String, String> metadata) {
         var forwarded = new HashMap<String, String>();
         for (var key : MetadataKeys.ALL) {
             var values = headers.getAll(key);
-            if (values != null && !key.equals(MetadataKeys.CLIENT_VERSION)) {
+            if (values != null && !MetadataKeys.LIBRARY.contains(key)) {
                 forwarded.put(key.name(), values.iterator().next());
             }
         }

@@ -88,13 +88,20 @@ public final class Encoded {
     }
 
     /// Returns a function that applies a transformation to an encoded message; see [PiecewiseChange] for its rules.
+    /// The function releases its argument.
     public static <A extends Message> UnaryOperator<Payload> transformer(Parser<A> parser, UnaryOperator<A> transform) {
         var type = parse(Payload.EMPTY, parser).getDescriptorForType();
         UnaryOperator<Payload> transformInMemory =
                 message -> Payload.of(transform.apply(parse(message, parser)).toByteArray());
-        return message -> message.isSpooled()
-                ? PiecewiseChange.apply(message, type, transformInMemory)
-                : transformInMemory.apply(message);
+        return message -> {
+            try {
+                return message.isSpooled()
+                        ? PiecewiseChange.apply(message, type, transformInMemory)
+                        : transformInMemory.apply(message);
+            } finally {
+                message.release();
+            }
+        };
     }
 
     /// Implements the interfaces that let gRPC and the listener copy a message directly into their buffers.

@@ -3,22 +3,27 @@ package dev.cetera.proxy.grpc.call;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
-/// An encoded response or a part of one, on the heap or in a [Spool] file. A [ByteString] can only be on the heap.
-/// Immutable.
+/// An encoded response or a part of one, in an array or in a [Spool]. The receiver of a spooled response must pass it
+/// on or [#release] it; its slices share that reference. Immutable.
 public final class Payload {
     static final Payload EMPTY = of(new byte[0]);
 
     /// Its position is 0 and never changes.
     private final ByteBuffer bytes;
 
-    Payload(ByteBuffer bytes) {
+    private final @Nullable SpoolEntry entry;
+
+    Payload(ByteBuffer bytes, @Nullable SpoolEntry entry) {
+        this.entry = entry;
         this.bytes = bytes;
     }
 
     /// Wraps an array, which must not be modified afterward.
     public static Payload of(byte[] bytes) {
-        return new Payload(ByteBuffer.wrap(bytes));
+        return new Payload(ByteBuffer.wrap(bytes), null);
     }
 
     public int size() {
@@ -30,7 +35,27 @@ public final class Payload {
     }
 
     public boolean isSpooled() {
-        return bytes.isDirect();
+        return entry != null;
+    }
+
+    /// Returns the spool of a spooled response.
+    Spool spool() {
+        return Objects.requireNonNull(entry).spool();
+    }
+
+    /// Adds a reference to a spooled response.
+    public Payload retain() {
+        if (entry != null) {
+            entry.retain();
+        }
+        return this;
+    }
+
+    /// Releases a reference. The last one frees a spooled response, which must not be read afterward.
+    public void release() {
+        if (entry != null) {
+            entry.discard();
+        }
     }
 
     byte byteAt(int index) {
@@ -38,7 +63,7 @@ public final class Payload {
     }
 
     public Payload slice(int from, int to) {
-        return new Payload(bytes.slice(from, to - from));
+        return new Payload(bytes.slice(from, to - from), entry);
     }
 
     public Payload slice(int from) {

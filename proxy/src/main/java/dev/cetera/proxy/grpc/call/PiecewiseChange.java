@@ -21,10 +21,10 @@ final class PiecewiseChange {
 
     static Payload apply(Payload message, Descriptor type, UnaryOperator<Payload> change) {
         try {
-            var out = new Spool.SpoolFile(message.size());
+            var out = new SpoolEntry(message.spool(), message.size());
             try {
                 write(message, type, change, out);
-                return out.map();
+                return out.toPayload().retain();
             } finally {
                 out.discard();
             }
@@ -35,7 +35,7 @@ final class PiecewiseChange {
         }
     }
 
-    private static void write(Payload message, Descriptor type, UnaryOperator<Payload> change, Spool.SpoolFile out)
+    private static void write(Payload message, Descriptor type, UnaryOperator<Payload> change, SpoolEntry out)
             throws IOException {
         int writtenOffset = 0;
         for (var fields = new FieldCursor(message); fields.next(); ) {
@@ -43,8 +43,12 @@ final class PiecewiseChange {
             if (fields.end() - fields.start() > PIECE_BYTES && field != null && isDivisible(field)) {
                 writePiece(message.slice(writtenOffset, fields.start()), change, out);
                 var content = apply(fields.value(), field.getMessageType(), nestedChange(field.getNumber(), change));
-                out.write(ByteBuffer.wrap(fieldPrefix(field.getNumber(), content.size())));
-                out.write(content.buffer());
+                try {
+                    out.write(ByteBuffer.wrap(fieldPrefix(field.getNumber(), content.size())));
+                    out.write(content.buffer());
+                } finally {
+                    content.release();
+                }
                 writtenOffset = fields.end();
             } else if (fields.end() - writtenOffset >= PIECE_BYTES) {
                 writePiece(message.slice(writtenOffset, fields.end()), change, out);
@@ -54,8 +58,7 @@ final class PiecewiseChange {
         writePiece(message.slice(writtenOffset), change, out);
     }
 
-    private static void writePiece(Payload piece, UnaryOperator<Payload> change, Spool.SpoolFile out)
-            throws IOException {
+    private static void writePiece(Payload piece, UnaryOperator<Payload> change, SpoolEntry out) throws IOException {
         if (!piece.isEmpty()) {
             out.write(change.apply(piece).buffer());
         }

@@ -6,59 +6,94 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import dev.cetera.client.call.MessageSpool;
+import dev.cetera.heap.HeapPlan;
+import dev.cetera.heap.HeapPool;
+import dev.cetera.heap.HeapShare;
 import dev.cetera.logs.Log;
 import java.io.IOException;
-import java.lang.ref.Cleaner;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// Holds large responses in temporary files, which have no name and are mapped into memory. Such a response is a
-/// [Payload] that takes no heap, and its file is freed when it is garbage collected. The member can thus
-/// finish sending at its own speed, however slowly the proxy's clients read. Thread-safe.
+/// Holds large responses in temporary files, or in a bounded part of the heap if no file can be written. The member can
+/// thus finish sending at its own speed, however slowly the proxy's clients read. Each response is a [SpoolEntry].
+/// Thread-safe.
 public final class Spool implements MessageSpool {
     /// The size above which a response is spooled.
     private static final int THRESHOLD_BYTES = 4 << 20;
 
-    /// The size of all files of the process at which no more are opened.
-    private static final long MAX_BYTES = 8L << 30;
-
-    /// The files grow by this much between two forced garbage collections; they put no pressure on the heap.
-    private static final long GC_INTERVAL_BYTES = 512 << 20;
+    /// The size of all files at which no more are opened.
+    private static final long MAX_FILE_BYTES = 8L << 30;
 
     /// How long a finished response waits for its marshaller, which a canceled call never runs.
     private static final long CLAIM_TIMEOUT_SECONDS = 60;
 
+    private static final long LOG_INTERVAL_NANOS = SECONDS.toNanos(10);
+
     private static final Log LOG = Log.of("proxy/grpcproxy");
-    private static final AtomicLong BYTES_IN_USE = new AtomicLong();
-    private static final AtomicLong TOTAL_BYTES_SPOOLED = new AtomicLong();
     private static final AtomicLong NEXT_ID = new AtomicLong();
     private static final Map<Long, Payload> UNCLAIMED = new ConcurrentHashMap<>();
 
     private final long maxMessageBytes;
+    private final FileFactory files;
+    private final HeapShare heapShare;
+    private final AtomicLong fileBytes = new AtomicLong();
+    private final AtomicLong heapBytes = new AtomicLong();
+    private final AtomicLong nextFallbackLineNanos = new AtomicLong(System.nanoTime());
+    private final AtomicLong nextRefusalLineNanos = new AtomicLong(System.nanoTime());
 
-    /// @param maxMessageBytes a larger response is left to gRPC, which rejects it
-    public Spool(long maxMessageBytes) {
+    /// Creates an empty file that has no name.
+    interface FileFactory {
+        FileChannel create() throws IOException;
+    }
+
+    Spool(long maxMessageBytes, FileFactory files, HeapShare heapShare) {
         this.maxMessageBytes = maxMessageBytes;
+        this.files = files;
+        this.heapShare = heapShare;
+    }
+
+    /// Returns a spool in the process's temporary directory.
+    ///
+    /// @param maxMessageBytes a larger response is left to gRPC, which rejects it
+    public static Spool create(long maxMessageBytes, HeapPool pool) {
+        var directory = directory(System.getProperty("java.io.tmpdir"), System.getenv("TMPDIR"));
+        var spool = new Spool(
+                maxMessageBytes,
+                () -> FileChannel.open(
+                        Files.createTempFile(directory, "cetera-proxy-", null), READ, WRITE, DELETE_ON_CLOSE),
+                HeapPlan.CURRENT.newShare(HeapPlan.Budget.PROXY_RESPONSE));
+        pool.add(spool.heapShare, spool.heapBytes::get);
+        return spool;
+    }
+
+    /// The variable replaces the JVM's default, but not another directory that the JVM was given.
+    static Path directory(String property, @Nullable String variable) {
+        return Path.of(variable != null && !variable.isEmpty() && property.equals("/tmp") ? variable : property);
     }
 
     @Override
-    public @Nullable Message open(int length) {
-        if (length <= THRESHOLD_BYTES || length > maxMessageBytes) {
-            return null;
-        }
-        try {
-            return new SpoolFile(length);
-        } catch (IOException e) {
-            LOG.warning("cannot spool a response of " + length + " bytes: " + e
-                    + "; free space in java.io.tmpdir, or find the clients that do not read");
-            return null;
-        }
+    public @Nullable Message open(int length) throws IOException {
+        return length <= THRESHOLD_BYTES || length > maxMessageBytes ? null : new SpoolEntry(this, length);
+    }
+
+    /// Returns the message that stands for a response until [#resolve] is called.
+    static byte[] placeholder(Payload response) {
+        long id = NEXT_ID.incrementAndGet();
+        UNCLAIMED.put(id, response);
+        CompletableFuture.delayedExecutor(CLAIM_TIMEOUT_SECONDS, SECONDS).execute(() -> {
+            var expired = UNCLAIMED.remove(id);
+            if (expired != null) {
+                expired.release();
+            }
+        });
+        return ByteBuffer.allocate(PLACEHOLDER_BYTES).putLong(id).array();
     }
 
     /// Returns the response for which a received message stands. No protobuf message starts with a zero byte.
@@ -71,63 +106,48 @@ public final class Spool implements MessageSpool {
         return spooled;
     }
 
-    /// One response that is being written. Confined to one thread.
-    static final class SpoolFile implements Message {
-        private static final Cleaner CLEANER = Cleaner.create();
-
-        private final FileChannel channel;
-        private final long reservedBytes;
-
-        /// @param maxBytes the most that will be written
-        SpoolFile(long maxBytes) throws IOException {
-            long totalBytes = TOTAL_BYTES_SPOOLED.addAndGet(maxBytes);
-            if (totalBytes / GC_INTERVAL_BYTES != (totalBytes - maxBytes) / GC_INTERVAL_BYTES
-                    && BYTES_IN_USE.get() > 0) {
-                System.gc();
-            }
-            if (BYTES_IN_USE.get() + maxBytes > MAX_BYTES) {
-                throw new IOException("responses use " + BYTES_IN_USE.get() + " of " + MAX_BYTES + " bytes");
-            }
-            channel = FileChannel.open(Files.createTempFile("cetera-proxy-", null), READ, WRITE, DELETE_ON_CLOSE);
-            reservedBytes = maxBytes;
-            BYTES_IN_USE.addAndGet(maxBytes);
+    /// Creates a file, which counts until [#releaseFile].
+    FileChannel openFile(int bytes) throws IOException {
+        if (fileBytes.get() + bytes > MAX_FILE_BYTES) {
+            throw new IOException("responses use " + fileBytes.get() + " of " + MAX_FILE_BYTES + " bytes");
         }
+        var file = files.create();
+        fileBytes.addAndGet(bytes);
+        return file;
+    }
 
-        @Override
-        public void write(ByteBuffer bytes) throws IOException {
-            while (bytes.hasRemaining()) {
-                var _ = channel.write(bytes);
-            }
+    void releaseFile(FileChannel file, int bytes) {
+        fileBytes.addAndGet(-bytes);
+        try {
+            file.close();
+        } catch (IOException e) {
+            LOG.warning("cannot close a spool file: " + e);
         }
+    }
 
-        /// Closes the file and returns its content.
-        Payload map() throws IOException {
-            var mapped = channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.position());
-            channel.close();
-            long reserved = reservedBytes;
-            CLEANER.register(mapped, () -> BYTES_IN_USE.addAndGet(-reserved));
-            return new Payload(mapped);
+    /// Returns a buffer in place of a file, which counts until [#releaseHeap].
+    ///
+    /// @throws IOException if it does not fit
+    ByteBuffer allocateHeap(int bytes, IOException fileFailure) throws IOException {
+        if (!heapShare.allows(heapBytes.addAndGet(bytes))) {
+            releaseHeap(bytes);
+            warn(nextRefusalLineNanos, "refusing it for lack of memory", bytes, fileFailure);
+            throw new IOException("neither the proxy's temporary directory nor its heap has space", fileFailure);
         }
+        warn(nextFallbackLineNanos, "holding it in memory", bytes, fileFailure);
+        return ByteBuffer.allocate(bytes);
+    }
 
-        @Override
-        public byte[] finish() throws IOException {
-            long id = NEXT_ID.incrementAndGet();
-            UNCLAIMED.put(id, map());
-            CompletableFuture.delayedExecutor(CLAIM_TIMEOUT_SECONDS, SECONDS).execute(() -> UNCLAIMED.remove(id));
-            return ByteBuffer.allocate(PLACEHOLDER_BYTES).putLong(id).array();
-        }
+    void releaseHeap(int bytes) {
+        heapBytes.addAndGet(-bytes);
+    }
 
-        /// Does nothing after [#map].
-        @Override
-        public void discard() {
-            if (channel.isOpen()) {
-                BYTES_IN_USE.addAndGet(-reservedBytes);
-                try {
-                    channel.close();
-                } catch (IOException e) {
-                    LOG.warning("cannot close a spool file: " + e);
-                }
-            }
+    private static void warn(AtomicLong nextLineNanos, String result, int bytes, IOException cause) {
+        long now = System.nanoTime();
+        long lineNanos = nextLineNanos.get();
+        if (now - lineNanos >= 0 && nextLineNanos.compareAndSet(lineNanos, now + LOG_INTERVAL_NANOS)) {
+            LOG.warning("cannot spool a response of " + bytes + " bytes (" + cause + "); " + result
+                    + "; set TMPDIR to a writable directory with free space, or find the clients that do not read");
         }
     }
 }

@@ -326,6 +326,7 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
         watchers.clear();
         sendQueue.clear();
         awaitingProgress.clear();
+        writer.endTransfer();
         coalescer.removeStream(this);
     }
 }

@@ -11,4 +11,7 @@ sealed interface EventBatch permits HeapBatch, SpooledBatch {
 
     /// Returns what the batch counts as in the limits on buffered events.
     long heapBytes();
+
+    /// Frees the storage of the batch, once the transfers in progress have ended.
+    default void release() {}
 }

@@ -97,11 +97,19 @@ final class ResponseWriter {
         transfer.writeNext(framer);
         flush(); // a part must end its batch
         if (!transfer.hasNext()) {
-            transfer = null;
+            endTransfer();
             deferred.forEach(this::write);
             deferred.clear();
         }
         coalescer.thread.execute(onReady);
+    }
+
+    /// Releases the batch of the current transfer, if there is one.
+    void endTransfer() {
+        if (transfer != null) {
+            transfer.close();
+            transfer = null;
+        }
     }
 
     /// Resets the stream if its client has stalled in a transfer, which holds a file.

@@ -229,6 +229,8 @@ final class SharedWatch {
         if (batch.lastRevision() >= nextRevision) {
             lastSpooledRevision = batch.lastRevision();
             append(batch);
+        } else {
+            batch.release();
         }
     }
 
@@ -350,6 +352,8 @@ final class SharedWatch {
             if (!closed) {
                 receive(response);
                 call.request(1);
+            } else if (response.spooled() != null) {
+                response.spooled().release();
             }
         }
 

@@ -7,7 +7,7 @@ import dev.cetera.proxy.grpc.call.FieldCursor;
 import dev.cetera.proxy.grpc.call.Payload;
 import dev.cetera.rpc.watch.MessageFramer;
 
-/// A batch that is in a [dev.cetera.proxy.grpc.call.Spool] file, and is sent to each watcher in parts. Immutable.
+/// A batch that is in a [dev.cetera.proxy.grpc.call.Spool], and is sent to each watcher in parts. Immutable.
 final class SpooledBatch implements EventBatch {
     /// What a file counts as, so that the limits on buffered events also bound the number of files.
     private static final long ACCOUNTED_BYTES = 1 << 20;
@@ -61,12 +61,17 @@ final class SpooledBatch implements EventBatch {
         return ACCOUNTED_BYTES;
     }
 
+    @Override
+    public void release() {
+        events.release();
+    }
+
     /// Writes the events from a revision on, as one response or as fragments. Confined to one thread.
     final class PartWriter {
         private final WatchResponse response;
         private final int maxBytes;
         private final long fromRevision;
-        private final FieldCursor fields = new FieldCursor(events);
+        private final FieldCursor fields = new FieldCursor(events.retain());
         private boolean skipping;
 
         // Offsets in the events
@@ -82,6 +87,11 @@ final class SpooledBatch implements EventBatch {
             this.fromRevision = fromRevision;
             this.skipping = fromRevision > firstRevision;
             var _ = fields.next();
+        }
+
+        /// Must be called once, when the transfer has ended.
+        void close() {
+            events.release();
         }
 
         boolean hasNext() {

@@ -243,6 +243,7 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
 
     void onBatchEvicted(EventBatch batch) {
         batches.remove(batch);
+        batch.release();
         bufferBytes -= batch.heapBytes();
         metrics.watchBufferBytes.set((double) bufferBytes);
     }
