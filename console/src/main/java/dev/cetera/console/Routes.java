@@ -69,11 +69,11 @@ final class Routes {
     record TopResult(@Nullable UsageReport usage) {}
 
     Routes(Client client, MetricsClient metrics, ConsoleOptions options) {
-        var user = client.config().login().map(ClientConfig.Login::user).orElse(null);
+        var user = client.config().login().map(ClientConfig.Login::user).orElse(options.certificateUser());
         var kv = client.kv().within(options.timeout());
         var auth = client.auth().within(options.timeout());
         var lease = client.lease().within(options.timeout());
-        permissions = new ReadPermissions(kv, auth, user == null ? options.certificateUser() : user);
+        permissions = new ReadPermissions(kv, auth, user);
         var leases = new Leases(lease);
         var usersAndRoles = new UsersAndRoles(auth);
         addRead("settings", _ -> new Settings(client.endpoints(), user, options.allowWrites()));

@@ -17,6 +17,7 @@ import dev.cetera.disk.IoErrors;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Product;
 import java.io.IOException;
+import java.nio.file.InvalidPathException;
 import java.util.List;
 
 /// A single invocation of the CLI: parses the command line, runs the command and reports errors.
@@ -104,6 +105,8 @@ public final class Ctl {
             }
         } catch (IOException e) {
             return fail(new CommandException(ExitCode.IO, IoErrors.describe(e)));
+        } catch (InvalidPathException e) {
+            return fail(new CommandException(ExitCode.ERROR, IoErrors.describe(e)));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return ExitCode.INTERRUPTED.code();

@@ -1,23 +1,26 @@
 package dev.cetera.ctl;
 
+import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Signals;
 import dev.cetera.ctl.session.Terminal;
+import dev.cetera.disk.StandardStream;
 import dev.cetera.golang.RawText;
 import java.io.BufferedOutputStream;
 import java.io.Console;
 import java.io.File;
 import java.io.FileDescriptor;
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The entry point of `ceteractl`.
 public final class Main {
@@ -84,20 +87,32 @@ public final class Main {
         }
     }
 
+    /// Reports lost output, unless the reader has closed the pipe, and returns the final exit code.
+    private static int reportWriteFailure(int code, @Nullable IOException failure, PrintStream err) {
+        if (failure == null) {
+            return code;
+        }
+        var reason = String.valueOf(failure.getMessage()).toLowerCase(Locale.ROOT);
+        if (reason.equals("broken pipe") || reason.equals("connection reset by peer")) {
+            return code;
+        }
+        err.println("Error: write /dev/stdout: " + reason);
+        return code == ExitCode.SUCCESS.code() || code == ExitCode.BROKEN_PIPE.code() ? ExitCode.IO.code() : code;
+    }
+
     public static void main(String[] arguments) {
         Signals.restoreDefaultAction();
         // Library logs appear only with --debug. The commands report failures themselves.
         if (!List.of(arguments).contains("--debug")) {
             GRPC_LOGGER.setLevel(Level.OFF);
         }
-        var out = new PrintStream(
-                new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), BUFFER_BYTES),
-                false,
-                StandardCharsets.UTF_8);
-        var err = new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8);
-        var terminal =
-                new Terminal(System.in, out, err, System.getenv(), Main::console, Main::setEcho, Main::terminalWidth);
-        int code = new Ctl(terminal).run(rawArguments(arguments));
+        var stdout = new StandardStream(FileDescriptor.out);
+        var in = new StandardStream(FileDescriptor.in).input();
+        var out =
+                new PrintStream(new BufferedOutputStream(stdout.output(), BUFFER_BYTES), false, StandardCharsets.UTF_8);
+        var err = new PrintStream(new StandardStream(FileDescriptor.err).output(), true, StandardCharsets.UTF_8);
+        var terminal = new Terminal(in, out, err, System.getenv(), Main::console, Main::setEcho, Main::terminalWidth);
+        int code = reportWriteFailure(new Ctl(terminal).run(rawArguments(arguments)), stdout.failure(), err);
         // Halt, because the commands have released their resources and nothing else needs an orderly shutdown. The JVM
         // waits up to 300 ms for threads in native code, such as network I/O threads, but those have already stopped.
         Runtime.getRuntime().halt(code);

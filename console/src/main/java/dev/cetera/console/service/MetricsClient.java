@@ -1,6 +1,6 @@
 package dev.cetera.console.service;
 
-import java.net.URI;
+import dev.cetera.endpoint.Ipv6Zones;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
@@ -29,7 +29,7 @@ public final class MetricsClient implements AutoCloseable {
     CompletableFuture<MetricsSample> fetch(String endpoint, Duration timeout) {
         HttpRequest request;
         try {
-            var base = URI.create(endpoint.contains("://") ? endpoint : defaultScheme + endpoint);
+            var base = Ipv6Zones.toUri(endpoint.contains("://") ? endpoint : defaultScheme + endpoint);
             request = HttpRequest.newBuilder(base.resolve("/metrics"))
                     .timeout(timeout)
                     .build();

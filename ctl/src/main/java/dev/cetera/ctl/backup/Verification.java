@@ -4,6 +4,7 @@ import dev.cetera.bolt.Bolt;
 import dev.cetera.ctl.snapshot.KeyHistory;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
+import dev.cetera.disk.IoErrors;
 import dev.cetera.schema.Bucket;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -79,7 +80,12 @@ public final class Verification {
     ///
     /// @param chain a chain with at least one snapshot
     public static Result ofEnd(Disk disk, Chain chain, Path scratch, Consumer<String> warnings) throws IOException {
-        var directory = Files.createTempDirectory(scratch, "ceteractl-verify-");
+        Path directory;
+        try {
+            directory = Files.createTempDirectory(scratch, "ceteractl-verify-");
+        } catch (IOException e) {
+            throw IoErrors.ofTemporaryFile(e);
+        }
         var file = directory.resolve("db");
         BaseSnapshot base;
         try {

@@ -8,6 +8,7 @@ import dev.cetera.console.service.ConsoleException;
 import dev.cetera.ctl.doctor.Doctor;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
+import dev.cetera.ctl.rpc.CertificateUser;
 import dev.cetera.ctl.rpc.ConnectionDiagnosis;
 import dev.cetera.ctl.rpc.Target;
 import dev.cetera.ctl.session.CommandException;
@@ -16,19 +17,12 @@ import dev.cetera.ctl.session.InterruptibleWait;
 import dev.cetera.ctl.session.Session;
 import java.io.IOException;
 import java.net.BindException;
-import java.nio.file.Files;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import javax.naming.InvalidNameException;
-import javax.naming.ldap.LdapName;
-import org.jspecify.annotations.Nullable;
 
 /// The `console` command, which serves the web console until a signal arrives.
 final class ConsoleCommand {
@@ -86,7 +80,7 @@ final class ConsoleCommand {
                                 reports::status,
                                 reports::usage,
                                 () -> diagnose(target),
-                                certificateUser(target)));
+                                CertificateUser.of(target)));
             } catch (BindException e) {
                 throw new CommandException(
                         ExitCode.ERROR,
@@ -110,27 +104,6 @@ final class ConsoleCommand {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 return List.of();
-            }
-        }
-
-        /// Returns the common name of the client certificate, or null if there is none or a token takes precedence.
-        private static @Nullable String certificateUser(Target target) {
-            var file = target.encryption().certificate();
-            if (file == null || !target.token().isEmpty()) {
-                return null;
-            }
-            try (var in = Files.newInputStream(file)) {
-                var certificate = (X509Certificate)
-                        CertificateFactory.getInstance("X.509").generateCertificate(in);
-                return new LdapName(certificate.getSubjectX500Principal().getName())
-                        .getRdns().stream()
-                                .filter(rdn -> rdn.getType().equals("CN"))
-                                .map(rdn -> rdn.getValue().toString())
-                                .reduce((_, last) -> last)
-                                .orElse(null);
-            } catch (IOException | CertificateException | InvalidNameException e) {
-                // Without the name, the page only lacks the list of readable ranges.
-                return null;
             }
         }
 

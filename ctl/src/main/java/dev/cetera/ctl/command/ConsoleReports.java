@@ -4,6 +4,7 @@ import dev.cetera.api.ceterapb.ClusterStatusResponse;
 import dev.cetera.console.ClusterStatus;
 import dev.cetera.console.UsageReport;
 import dev.cetera.console.service.ConsoleException;
+import dev.cetera.ctl.print.ClusterStatusPrinter;
 import dev.cetera.ctl.rpc.ClusterStatusQuery;
 import dev.cetera.ctl.rpc.Rpc;
 import dev.cetera.ctl.rpc.RpcException;
@@ -60,7 +61,8 @@ final class ConsoleReports implements AutoCloseable {
                         member.getRole().name(),
                         member.getHealth().name(),
                         member.getLag(),
-                        member.getAutopilot()))
+                        member.getAutopilot(),
+                        member.hasClusterCa() ? ClusterStatusPrinter.trustedCaIds(member.getClusterCa()) : List.of()))
                 .toList();
         return new ClusterStatus(
                 status.getHasQuorum(), status.getFailureTolerance(), members, List.copyOf(status.getActivitiesList()));

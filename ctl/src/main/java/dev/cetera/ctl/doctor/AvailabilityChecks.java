@@ -22,6 +22,7 @@ final class AvailabilityChecks {
                 .orElse(0);
         for (var sample : samples) {
             var member = sample.last();
+            checkHiddenFaults(member, findings);
             long lag = commitIndex - member.appliedIndex();
             if (member.hasNoLeader()) {
                 findings.add(
@@ -38,6 +39,32 @@ final class AvailabilityChecks {
                         "is " + lag + " entries behind the cluster",
                         "ceteractl endpoint status --cluster  # if it does not catch up, check its disk and network");
             }
+        }
+    }
+
+    /// Reports the faults that failover hides from clients.
+    private static void checkHiddenFaults(MemberState member, Findings findings) {
+        for (var peer : member.metrics().labelValues("cetera_failover_cut_link", "Remote")) {
+            if (member.metrics()
+                            .value("cetera_failover_cut_link{Remote=\"" + peer + "\"}")
+                            .orElse(0)
+                    == 0) {
+                continue;
+            }
+            findings.add(
+                    Severity.WARNING,
+                    Check.LINK_CUT,
+                    member.name(),
+                    "has no link to member " + peer + ", which other members reach",
+                    "ceteractl member list  # check routes and firewalls between the two peer URLs");
+        }
+        if (member.metrics().value("cetera_failover_slow_disk").orElse(0) > 0) {
+            findings.add(
+                    Severity.WARNING,
+                    Check.SLOW_DISK,
+                    member.name(),
+                    "its WAL writes now take over 200 ms, or hang",
+                    StorageChecks.SLOW_DISK_REMEDY);
         }
     }
 

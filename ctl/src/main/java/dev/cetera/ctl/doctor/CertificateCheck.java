@@ -1,7 +1,10 @@
 package dev.cetera.ctl.doctor;
 
+import dev.cetera.api.ceterapb.ClientCertificates;
+import dev.cetera.ca.Subjects;
 import dev.cetera.ctl.doctor.MemberDiscovery.Members;
 import dev.cetera.endpoint.EndpointAddress;
+import dev.cetera.golang.GoStrconv;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -23,8 +26,8 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/// Finds certificates that have expired or soon will: those that members present on their client and peer URLs, and
-/// those of `--cert` and `--cacert`. Stateless.
+/// Finds certificates that have expired or soon will: those that members present on their client and peer URLs,
+/// those of `--cert` and `--cacert`, and those that members have seen from clients. Stateless.
 final class CertificateCheck {
     private static final Duration WARNING_PERIOD = Duration.ofDays(30);
     private static final int TIMEOUT_MILLIS = 2000;
@@ -71,11 +74,7 @@ final class CertificateCheck {
     private static void checkExpiry(
             String member, String source, X509Certificate certificate, Instant now, Findings findings) {
         var notAfter = certificate.getNotAfter().toInstant();
-        // Short-lived certificates are renewed automatically, usually after two thirds of their lifetime.
-        var quarterLifetime = Duration.between(certificate.getNotBefore().toInstant(), notAfter)
-                .dividedBy(4);
-        var period = quarterLifetime.compareTo(WARNING_PERIOD) < 0 ? quarterLifetime : WARNING_PERIOD;
-        if (now.isBefore(notAfter.minus(period))) {
+        if (!isDue(certificate.getNotBefore().toInstant(), notAfter, now)) {
             return;
         }
         boolean expired = now.isAfter(notAfter);
@@ -85,7 +84,37 @@ final class CertificateCheck {
                 member,
                 "the certificate \"" + certificate.getSubjectX500Principal().getName() + "\" of " + source
                         + (expired ? " expired at " : " expires at ") + notAfter,
-                "# Renew it and replace its file. With kubeadm:\nkubeadm certs renew all");
+                remedy(!Subjects.issuerId(certificate).isEmpty()));
+    }
+
+    /// Only warns of an expired one: its client may be retired, or may have a new file for its next connection.
+    static void checkClients(ClientCertificates clients, Instant now, Findings findings) {
+        for (var client : clients.getCertificatesList()) {
+            var notAfter = Instant.ofEpochMilli(client.getNotAfter());
+            if (isDue(Instant.ofEpochMilli(client.getNotBefore()), notAfter, now)) {
+                findings.add(
+                        Severity.WARNING,
+                        Check.CERTIFICATE_EXPIRY,
+                        Findings.CLUSTER,
+                        "the certificate of client " + GoStrconv.quote(client.getName()) + ", from CA "
+                                + GoStrconv.quote(client.getCa())
+                                + (now.isAfter(notAfter) ? ", expired at " : ", expires at ") + notAfter,
+                        remedy(client.getCa().matches("[0-9a-f]+")));
+            }
+        }
+    }
+
+    private static boolean isDue(Instant notBefore, Instant notAfter, Instant now) {
+        // Short-lived certificates are renewed automatically, usually after two thirds of their lifetime.
+        var quarterLifetime = Duration.between(notBefore, notAfter).dividedBy(4);
+        var period = quarterLifetime.compareTo(WARNING_PERIOD) < 0 ? quarterLifetime : WARNING_PERIOD;
+        return !now.isBefore(notAfter.minus(period));
+    }
+
+    private static String remedy(boolean isOfClusterCa) {
+        return isOfClusterCa
+                ? "# Issue it again, and replace its files:\nceteractl ca issue FILE NAME --force"
+                : "# Renew it and replace its file. With kubeadm:\nkubeadm certs renew all";
     }
 
     private static List<X509Certificate> read(@Nullable Path file) {

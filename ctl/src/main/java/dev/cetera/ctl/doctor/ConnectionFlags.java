@@ -16,6 +16,7 @@ public final class ConnectionFlags {
             "insecure-transport",
             "insecure-skip-tls-verify",
             "cacert",
+            "cluster-ca",
             "cert",
             "key",
             "user");

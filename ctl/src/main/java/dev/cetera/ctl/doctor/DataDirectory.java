@@ -1,5 +1,8 @@
 package dev.cetera.ctl.doctor;
 
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.disk.Disk;
@@ -63,6 +66,32 @@ public record DataDirectory(Path path, Path wal) {
             file.close();
             throw e;
         }
+    }
+
+    /// Returns whether a member has the backend open.
+    ///
+    /// @throws CommandException if this is not a data directory
+    public boolean isInUse() throws CommandException, IOException {
+        requireDirectory(snap(), "");
+        try (var file = Disk.real().open(backend(), OpenMode.WRITE)) {
+            return !file.tryLock(LockKind.FLOCK);
+        }
+    }
+
+    /// Returns the contents of autopilot's file; empty if it has none.
+    JsonObject autopilotState() {
+        try {
+            return JsonParser.parseString(Files.readString(path.resolve("member/autopilot")))
+                    .getAsJsonObject();
+        } catch (IOException | JsonParseException | IllegalStateException _) {
+            return new JsonObject();
+        }
+    }
+
+    /// Returns whether its member has run with `--autopilot`.
+    boolean hasAutopilot() {
+        return Files.exists(path.resolve("member/autopilot-history"))
+                || !autopilotState().isEmpty();
     }
 
     private void requireDirectory(Path directory, String hint) throws CommandException, IOException {

@@ -44,6 +44,7 @@ public final class Doctor {
                 var status = clusterStatus(client, members.reachable());
                 AutopilotCheck.run(status, findings);
                 ClusterCaCheck.run(status, Instant.now(), findings);
+                CertificateCheck.checkClients(status.getClientCertificates(), Instant.now(), findings);
                 var hashes = HashCheck.run(client, members.reachable(), findings);
                 var samples = MemberSampler.sampleAgain(client, members, findings);
                 AvailabilityChecks.run(members.listed().size(), samples, findings);
@@ -55,6 +56,7 @@ public final class Doctor {
                 if (target == null) {
                     AvailabilityChecks.checkUnpromotedLearners(members.reachable(), members.listed(), findings);
                     WebAccessCheck.run(client, members.reachable(), findings);
+                    SettingsCheck.run(client, members.reachable(), findings);
                 }
             }
             CertificateCheck.run(client, members, Instant.now(), findings);

@@ -9,7 +9,7 @@ import java.util.List;
 
 /// Chooses the directory from which a cluster without a quorum should be rebuilt, and writes the steps. Stateless.
 final class Recovery {
-    /// Orders members by commit index first, because `--force-new-cluster` keeps only the entries that a member
+    /// Orders members by commit index first, because a recovery keeps only the entries that a member
     /// knows to be committed.
     static final Comparator<StoppedMember> BY_PROGRESS = Comparator.comparing(
             StoppedMember::log,
@@ -86,12 +86,15 @@ final class Recovery {
         for (var path : paths(best.directory())) {
             steps.add("cp -a " + quote(path) + " " + quote(path + ".backup"));
         }
-        steps.add("# 2. Start this member alone. " + OTHER_FLAGS + " are a member's usual ones, for URLs and TLS. "
-                + (isLearner(best) ? "It is a learner, so use Cetera." : "etcd works as well."));
-        steps.add(startCommand(best.name(), flags(best.directory())) + " --force-new-cluster");
-        steps.add("# 3. Remove --force-new-cluster from its configuration.");
+        steps.add("# 2. Recover this member, and start it. " + OTHER_FLAGS + " are a member's usual ones.");
+        steps.add("ceteractl cluster recover " + flags(best.directory()) + " --yes");
+        steps.add(startCommand(best.name(), flags(best.directory())));
+        if (best.directory().hasAutopilot()) {
+            steps.add("# 3. Start the others with empty directories and their usual flags.");
+            return steps;
+        }
         steps.add(
-                "# 4. Add and start the others one at a time. Repeat `member add` while it reports an unhealthy cluster.");
+                "# 3. Add and start the others one at a time. Repeat `member add` while it reports an unhealthy cluster.");
         var endpoints =
                 self == null || self.clientUrls().isEmpty() ? "URL" : quote(String.join(",", self.clientUrls()));
         var cluster = new ArrayList<>(self == null ? List.<String>of() : initialCluster(self));

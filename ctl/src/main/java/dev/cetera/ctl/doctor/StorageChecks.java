@@ -6,6 +6,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Checks a member's quota usage, compaction and disk latency. Stateless.
 final class StorageChecks {
+    static final String SLOW_DISK_REMEDY =
+            "iostat -x 1  # on its host; give the data directory a faster or dedicated disk";
+
     static final long DEFAULT_QUOTA_BYTES = 2L << 30;
 
     private static final int QUOTA_WARNING_PERCENT = 80;
@@ -130,7 +133,7 @@ final class StorageChecks {
                     member.name(),
                     slowCount + " of its " + count + " " + operations + " since its start took over " + limitMillis
                             + " ms",
-                    "iostat -x 1  # on its host; give the data directory a faster or dedicated disk");
+                    SLOW_DISK_REMEDY);
         }
     }
 }

@@ -15,7 +15,7 @@ final class WebAccessCheck {
 
     static void run(ClusterClient client, List<MemberState> members, Findings findings) throws InterruptedException {
         // A browser has no client certificate, so a response to a request with one would prove nothing.
-        if (client.target().encryption().certificate() != null) {
+        if (client.target().encryption().hasCertificate()) {
             return;
         }
         var isOpen = ClusterClient.inParallel(members, member -> isOpen(client.http(), member));

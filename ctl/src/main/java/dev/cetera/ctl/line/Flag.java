@@ -2,12 +2,18 @@ package dev.cetera.ctl.line;
 
 import dev.cetera.golang.GoDuration;
 import dev.cetera.golang.GoStrconv;
+import java.time.Duration;
 
 /// A command-line flag. Immutable.
 ///
 /// @param shorthand a single letter, or empty
 /// @param defaultValue the default value, in command-line syntax
-public record Flag(String name, String shorthand, Kind kind, String defaultValue, String usage) {
+/// @param acceptsDays whether a duration may be written as `365d`, which etcdctl's flags refuse
+public record Flag(String name, String shorthand, Kind kind, String defaultValue, String usage, boolean acceptsDays) {
+    private Flag(String name, String shorthand, Kind kind, String defaultValue, String usage) {
+        this(name, shorthand, kind, defaultValue, usage, false);
+    }
+
     /// The type of a flag's value.
     public enum Kind {
         BOOL,
@@ -38,7 +44,17 @@ public record Flag(String name, String shorthand, Kind kind, String defaultValue
     }
 
     public Flag withShorthand(String letter) {
-        return new Flag(name, letter, kind, defaultValue, usage);
+        return new Flag(name, letter, kind, defaultValue, usage, acceptsDays);
+    }
+
+    public Flag withDays() {
+        return new Flag(name, shorthand, kind, defaultValue, usage, true);
+    }
+
+    Duration parseDuration(String value) {
+        return acceptsDays && value.matches("\\d{1,5}d")
+                ? Duration.ofDays(Long.parseLong(value.replace("d", "")))
+                : GoDuration.parse(value);
     }
 
     /// Validates a value.
@@ -48,7 +64,7 @@ public record Flag(String name, String shorthand, Kind kind, String defaultValue
         switch (kind) {
             case BOOL -> GoStrconv.parseBool(value);
             case INT -> GoStrconv.parseInt(value, 0);
-            case DURATION -> GoDuration.parse(value);
+            case DURATION -> parseDuration(value);
             case TEXT, LIST -> {}
         }
     }

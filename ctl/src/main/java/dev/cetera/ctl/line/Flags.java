@@ -64,7 +64,8 @@ public final class Flags {
     }
 
     public Duration duration(String name) {
-        return GoDuration.parse(text(name));
+        var flag = flagsByName.get(name);
+        return flag == null ? GoDuration.parse(text(name)) : flag.parseDuration(text(name));
     }
 
     /// Returns the comma-separated values. Trailing commas are ignored.

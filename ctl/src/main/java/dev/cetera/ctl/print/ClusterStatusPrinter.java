@@ -45,6 +45,14 @@ public final class ClusterStatusPrinter {
                             out.line(escape("- member " + member.getName() + " keeps its previous CAs: " + error));
                         }
                     }
+                    for (var client : status.getClientCertificates().getCertificatesList()) {
+                        if (status.getMembersList().stream()
+                                .anyMatch(member ->
+                                        member.getClusterCa().getRetiringID().equals(client.getCa()))) {
+                            out.line(escape(
+                                    "- client " + client.getName() + " still uses the old CA " + client.getCa()));
+                        }
+                    }
                 })
                 .withTable(table)
                 .withJson(() -> json(status));
@@ -54,7 +62,7 @@ public final class ClusterStatusPrinter {
         return member.getHealth() == MemberStatus.Health.UNREACHABLE ? "unknown" : member.getAutopilot() ? "on" : "off";
     }
 
-    private static List<String> trustedCaIds(ClusterCaStatus ca) {
+    public static List<String> trustedCaIds(ClusterCaStatus ca) {
         return ca.getRetiringID().isEmpty() ? List.of(ca.getActiveID()) : List.of(ca.getActiveID(), ca.getRetiringID());
     }
 
@@ -135,8 +143,8 @@ public final class ClusterStatusPrinter {
         return constant.name().toLowerCase(Locale.ROOT);
     }
 
-    /// Members choose their own names, which must not reach the terminal as control sequences.
-    private static String escape(String text) {
+    /// Members and clients choose their own names, which must not reach the terminal as control sequences.
+    static String escape(String text) {
         return text.replaceAll("\\p{Cc}", ".");
     }
 }

@@ -2,7 +2,6 @@ package dev.cetera.ctl.rpc;
 
 import dev.cetera.client.call.ConnectFailures;
 import dev.cetera.endpoint.EndpointAddress;
-import dev.cetera.endpoint.TlsContexts;
 import dev.cetera.version.StartupResponse;
 import java.io.EOFException;
 import java.io.IOException;
@@ -106,11 +105,8 @@ public final class ConnectionDiagnosis {
     }
 
     private Optional<String> checkHandshake(Socket socket) throws IOException {
-        var checks = encryption.verification() == Target.CertVerification.ALL
-                ? TlsContexts.Checks.ALL
-                : TlsContexts.Checks.NONE;
         var name = encryption.serverName() == null ? endpointAddress.host() : encryption.serverName();
-        var context = TlsContexts.context(encryption.caFile(), encryption.certificate(), encryption.key(), checks);
+        var context = encryption.context();
         try (var tlsSocket =
                 (SSLSocket) context.getSocketFactory().createSocket(socket, name, endpointAddress.port(), true)) {
             SSLParameters parameters = tlsSocket.getSSLParameters();
@@ -134,12 +130,13 @@ public final class ConnectionDiagnosis {
     }
 
     private ConnectFailures connectFailures() {
+        var caFile = encryption.clusterCa() != null ? encryption.clusterCa() : encryption.caFile();
         return new ConnectFailures(
                 usesTls(),
-                encryption.caFile() == null
+                caFile == null
                         ? ConnectFailures.unknownAuthority("--cacert")
-                        : "the server certificate is not signed by a CA in " + encryption.caFile(),
-                encryption.certificate() == null ? "--cert and --key" : null,
+                        : "the server certificate is not signed by a CA in " + caFile,
+                encryption.hasCertificate() ? null : "--cert and --key",
                 "https://, --cacert");
     }
 

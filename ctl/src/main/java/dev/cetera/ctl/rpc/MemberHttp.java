@@ -4,8 +4,8 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import dev.cetera.endpoint.EndpointAddress;
+import dev.cetera.endpoint.Ipv6Zones;
 import java.io.ByteArrayOutputStream;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -96,10 +96,10 @@ public final class MemberHttp implements AutoCloseable {
         if (address.isSocketFile()) {
             return Response.noResponse("fetch error: " + endpoint + " is a socket file");
         }
-        var url = (isSecure(endpoint) ? "https://" : "http://") + address.authority() + path;
+        var url = (isSecure(endpoint) ? "https://" : "http://") + address.urlAuthority() + path;
         HttpRequest request;
         try {
-            request = builder.uri(URI.create(url)).build();
+            request = builder.uri(Ipv6Zones.toUri(url)).build();
         } catch (IllegalArgumentException e) {
             // Java's URIs do not allow all host names, such as those with an underscore.
             return Response.noResponse("fetch error: " + e.getMessage());

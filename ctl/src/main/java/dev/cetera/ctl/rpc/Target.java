@@ -1,5 +1,6 @@
 package dev.cetera.ctl.rpc;
 
+import dev.cetera.ca.Port;
 import dev.cetera.client.Client;
 import dev.cetera.client.ClientBuilder;
 import dev.cetera.client.ClientConfig;
@@ -37,13 +38,26 @@ public record Target(
     ///
     /// @param mode whether endpoints without a scheme also use TLS
     /// @param serverName the name to verify server certificates against; null for each endpoint's host name
+    /// @param clusterCa the cluster CA file, which takes the place of the other three; or null
     public record TlsSettings(
             @Nullable Path caFile,
             @Nullable Path certificate,
             @Nullable Path key,
             @Nullable String serverName,
             TlsMode mode,
-            CertVerification verification) {}
+            CertVerification verification,
+            @Nullable Path clusterCa) {
+        public boolean hasCertificate() {
+            return certificate != null || clusterCa != null;
+        }
+
+        SSLContext context() {
+            var checks = verification == CertVerification.ALL ? TlsContexts.Checks.ALL : TlsContexts.Checks.NONE;
+            return clusterCa != null
+                    ? ClusterCaTls.context(clusterCa, Port.CLIENT, checks)
+                    : TlsContexts.context(caFile == null ? systemCaBundle() : caFile, certificate, key, checks);
+        }
+    }
 
     /// Which connections use TLS. An endpoint's explicit `http://` or `https://` scheme always takes precedence.
     public enum TlsMode {
@@ -96,10 +110,7 @@ public record Target(
             return null;
         }
         Preloader.preloadTls();
-        var verification =
-                encryption.verification() == CertVerification.ALL ? TlsContexts.Checks.ALL : TlsContexts.Checks.NONE;
-        var caFile = encryption.caFile() == null ? systemCaBundle() : encryption.caFile();
-        return TlsContexts.context(caFile, encryption.certificate(), encryption.key(), verification);
+        return encryption.context();
     }
 
     /// Returns the system's CA bundle if Java has no trust store, as in the packages; otherwise null.

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// The flags that every command accepts.
 public final class GlobalFlags {
     private static final String OUTPUT_RELEASE = "output-release";
+    private static final String CLUSTER_CA = "cluster-ca";
 
     public static final List<Flag> ALL = List.of(
             Flag.list("endpoints", "127.0.0.1:2379", "addresses of the members, separated by commas"),
@@ -42,6 +43,7 @@ public final class GlobalFlags {
             Flag.text("cert", "", "client certificate file for TLS"),
             Flag.text("key", "", "private key file for --cert"),
             Flag.text("cacert", "", "CA bundle for verifying server certificates"),
+            Flag.text(CLUSTER_CA, "", "cluster CA file, instead of --cacert, --cert and --key; acts as root"),
             Flag.text("user", "", "authenticate as name[:password]; prompts if the password is omitted"),
             Flag.text("password", "", "password for --user, which is then only the name"),
             Flag.text("auth-jwt-token", "", "authenticate with this token instead of --user"),
@@ -76,6 +78,10 @@ public final class GlobalFlags {
         for (var flag : ALL) {
             var variable = variable(flag);
             var value = unusedVariables.remove(variable);
+            if (value == null && flag.name().equals(CLUSTER_CA)) {
+                variable = flag.environmentVariable(PREFIX);
+                value = unusedVariables.remove(variable);
+            }
             if (value == null || value.isEmpty()) {
                 continue;
             }
@@ -94,10 +100,11 @@ public final class GlobalFlags {
         });
     }
 
-    /// Returns a flag's environment variable. `--output-release` has its own prefix, because etcdctl warns about
+    /// Returns a flag's environment variable. Cetera's flags have their own prefix, because etcdctl warns about
     /// unknown `ETCDCTL_*` variables.
     private static String variable(Flag flag) {
-        return flag.environmentVariable(flag.name().equals(OUTPUT_RELEASE) ? "CETERACTL_" : PREFIX);
+        return flag.environmentVariable(
+                List.of(OUTPUT_RELEASE, CLUSTER_CA).contains(flag.name()) ? "CETERACTL_" : PREFIX);
     }
 
     /// Returns the etcdctl release whose output is selected.
@@ -200,7 +207,17 @@ public final class GlobalFlags {
         var key = file(flags, "key");
         var caFile = file(flags, "cacert");
         var domain = flags.isTrue("insecure-discovery") ? "" : flags.text("discovery-srv");
-        var useTls = certificate != null
+        // A flag takes precedence over a variable. Among variables, the certificate files do.
+        boolean usesClusterCa = flags.isSet(CLUSTER_CA) || (certificate == null && caFile == null);
+        if (flags.isSet(CLUSTER_CA) && (flags.isSet("cert") || flags.isSet("cacert"))) {
+            throw CommandException.badArguments("--cluster-ca cannot be used with --cacert, --cert or --key");
+        }
+        if (flags.text(CLUSTER_CA).contains("-----BEGIN")) {
+            throw CommandException.badArguments("--cluster-ca takes the path of the file, not its contents");
+        }
+        var clusterCa = usesClusterCa ? file(flags, CLUSTER_CA) : null;
+        var useTls = clusterCa != null
+                || certificate != null
                 || key != null
                 || caFile != null
                 || !domain.isEmpty()
@@ -211,7 +228,8 @@ public final class GlobalFlags {
                 key,
                 domain.isEmpty() ? null : domain,
                 useTls ? Target.TlsMode.UNLESS_HTTP : Target.TlsMode.FOR_HTTPS,
-                flags.isTrue("insecure-skip-tls-verify") ? Target.CertVerification.NONE : Target.CertVerification.ALL);
+                flags.isTrue("insecure-skip-tls-verify") ? Target.CertVerification.NONE : Target.CertVerification.ALL,
+                clusterCa);
     }
 
     private static @Nullable Path file(Flags flags, String name) throws CommandException {

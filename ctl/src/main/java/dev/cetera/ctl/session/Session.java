@@ -15,6 +15,7 @@ import dev.cetera.ctl.print.Format;
 import dev.cetera.ctl.print.Output;
 import dev.cetera.ctl.print.Printable;
 import dev.cetera.ctl.print.ProgressBar;
+import dev.cetera.ctl.rpc.CertificateUser;
 import dev.cetera.ctl.rpc.ConnectionDiagnosis;
 import dev.cetera.ctl.rpc.Rpc;
 import dev.cetera.ctl.rpc.RpcException;
@@ -274,10 +275,13 @@ public final class Session implements AutoCloseable {
         }
     }
 
-    /// Returns one diagnosis per unreachable endpoint if the command failed for lack of a response, and otherwise
-    /// an empty list.
+    /// Returns one diagnosis per unreachable endpoint if the command failed for lack of a response, or the
+    /// cause of a denial. Otherwise the list is empty.
     public List<String> diagnose(CommandException failure) throws InterruptedException {
         var message = String.valueOf(failure.getMessage());
+        if (target != null && message.endsWith(Refusal.PERMISSION_DENIED.text())) {
+            return CertificateUser.diagnose(target, timeout());
+        }
         if (NO_RESPONSE_ERRORS.stream().noneMatch(message::contains)) {
             return List.of();
         }

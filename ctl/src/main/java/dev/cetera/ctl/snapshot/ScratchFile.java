@@ -1,5 +1,6 @@
 package dev.cetera.ctl.snapshot;
 
+import dev.cetera.disk.IoErrors;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
@@ -82,6 +83,14 @@ public final class ScratchFile implements Closeable {
     }
 
     private void spill(ByteBuffer bytes) throws IOException {
+        try {
+            append(bytes);
+        } catch (IOException e) {
+            throw IoErrors.ofTemporaryFile(e);
+        }
+    }
+
+    private void append(ByteBuffer bytes) throws IOException {
         if (file == null) {
             file = FileChannel.open(
                     Files.createTempFile(directory, "ceteractl-", ".tmp"),

@@ -13,8 +13,8 @@ import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 
 /// A map from byte strings to non-zero numbers in a mapped, unlinked file, so that the heap does not grow with the
-/// number of keys. A small table is in native memory instead, and needs no writable directory. It uses linear
-/// probing, and identifies a key by 128 bits of its SHA-256. Confined to one thread.
+/// number of keys. The table is in native memory instead while it is small, or if the file cannot be written. It uses
+/// linear probing, and identifies a key by 128 bits of its SHA-256. Confined to one thread.
 @SuppressWarnings("MustBeClosedChecker") // the arena is closed by grow and close
 public final class ScratchTable implements Closeable {
     /// A slot holds the two halves of the digest and the value. A value of 0 marks a free slot.
@@ -35,7 +35,7 @@ public final class ScratchTable implements Closeable {
     }
 
     /// Returns the previous value, or 0 if the key was absent.
-    public long put(byte[] key, long value) throws IOException {
+    public long put(byte[] key, long value) {
         if (size * 4 >= slots * 3) {
             grow();
         }
@@ -78,7 +78,7 @@ public final class ScratchTable implements Closeable {
         return segment.getAtIndex(ValueLayout.JAVA_LONG, index);
     }
 
-    private void grow() throws IOException {
+    private void grow() {
         var oldTable = table;
         long oldSlots = slots;
         try (var _ = arena) {
@@ -86,7 +86,7 @@ public final class ScratchTable implements Closeable {
             slots = Math.max(INITIAL_SLOTS, slots * 2);
             size = 0;
             long bytes = slots * SLOT_LONGS * Long.BYTES;
-            table = bytes <= MAX_NATIVE_BYTES ? arena.allocate(bytes, Long.BYTES) : map(bytes);
+            table = bytes <= MAX_NATIVE_BYTES ? arena.allocate(bytes, Long.BYTES) : mapOrAllocate(bytes);
             for (long index = 0; index < oldSlots * SLOT_LONGS; index += SLOT_LONGS) {
                 if (longAt(oldTable, index + 2) != 0) {
                     store(longAt(oldTable, index), longAt(oldTable, index + 1), longAt(oldTable, index + 2));
@@ -95,7 +95,7 @@ public final class ScratchTable implements Closeable {
         }
     }
 
-    private MemorySegment map(long bytes) throws IOException {
+    private MemorySegment mapOrAllocate(long bytes) {
         try (var file = FileChannel.open(
                 Files.createTempFile(directory, "ceteractl-", ".tmp"),
                 StandardOpenOption.READ,
@@ -107,6 +107,8 @@ public final class ScratchTable implements Closeable {
                 written += file.write(zeros.clear());
             }
             return file.map(FileChannel.MapMode.READ_WRITE, 0, bytes, arena);
+        } catch (IOException _) {
+            return arena.allocate(bytes, Long.BYTES);
         }
     }
 

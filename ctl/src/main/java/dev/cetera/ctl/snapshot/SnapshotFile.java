@@ -7,7 +7,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
@@ -69,13 +70,20 @@ public final class SnapshotFile {
         }
     }
 
+    /// Creates a file that only its owner can read, because a snapshot has all keys and password hashes.
+    public static FileChannel create(Path file) throws IOException {
+        return FileChannel.open(
+                file,
+                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+    }
+
     /// Copies a snapshot, strips the hash from the copy, and verifies it according to `checks`.
     ///
     /// @param progress receives the size of each copied chunk
     public static void copy(InputStream source, Path destination, Checks checks, LongConsumer progress)
             throws IOException, MissingHashException, WrongHashException {
         copy(source, destination, progress);
-        Files.setPosixFilePermissions(destination, PosixFilePermissions.fromString("rw-------"));
         try (var file = new RandomAccessFile(destination.toFile(), "rw")) {
             boolean hashed = hasHash(file.length());
             if (!hashed) {
@@ -99,7 +107,7 @@ public final class SnapshotFile {
     }
 
     private static void copy(InputStream in, Path destination, LongConsumer progress) throws IOException {
-        try (var out = Files.newOutputStream(destination, StandardOpenOption.CREATE_NEW)) {
+        try (var out = Channels.newOutputStream(create(destination))) {
             var chunk = new byte[CHUNK_BYTES];
             for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
                 out.write(chunk, 0, count);

@@ -1,11 +1,11 @@
 package dev.cetera.ctl.v2;
 
 import dev.cetera.ctl.v2.V2Request.Kind;
+import dev.cetera.endpoint.Ipv6Zones;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.version.StartupResponse;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
@@ -167,7 +167,7 @@ final class V2Client implements AutoCloseable {
         options.trace().accept("cURL Command: curl -X " + request.method() + " " + url + data);
         HttpRequest.Builder builder;
         try {
-            builder = HttpRequest.newBuilder(URI.create(url));
+            builder = HttpRequest.newBuilder(Ipv6Zones.toUri(url));
         } catch (IllegalArgumentException _) {
             throw new ConnectException(
                     "unsupported endpoint " + GoStrconv.quote(endpoint) + ", expected http[s]://HOST:PORT");
@@ -185,7 +185,7 @@ final class V2Client implements AutoCloseable {
     /// Converts a failure to Go's error message. The result is a [ConnectException] only if the request was not sent.
     private static IOException translate(String endpoint, Throwable failure) {
         var root = rootCause(failure);
-        var uri = URI.create(endpoint);
+        var uri = Ipv6Zones.toUri(endpoint);
         return switch (failure) {
             case HttpConnectTimeoutException _ ->
                 new ConnectException("dial tcp " + uri.getAuthority() + ": i/o timeout");

@@ -213,4 +213,14 @@ final class LiveChecksTest {
         assertThat(findingsOf(findings -> ReleaseChecks.checkPatchMix(List.of(withoutUsers, lastPatch), findings)))
                 .isEmpty();
     }
+
+    @Test
+    void faultsThatFailoverHidesAreReported() {
+        var samples = List.of(
+                idleSample(member("a", status(5, 5), "cetera_failover_cut_link{Remote=\"62\"} 1\n")),
+                idleSample(member("b", status(5, 5), "cetera_failover_slow_disk 1\n")),
+                idleSample(member("c", status(5, 5), "cetera_failover_cut_link{Remote=\"62\"} 0\n")));
+        assertThat(findingsOf(findings -> AvailabilityChecks.run(3, samples, findings)))
+                .containsExactlyInAnyOrder("WARNING link-cut a", "WARNING slow-disk b");
+    }
 }

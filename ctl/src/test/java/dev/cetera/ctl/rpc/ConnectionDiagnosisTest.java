@@ -21,7 +21,7 @@ class ConnectionDiagnosisTest {
     private static final byte[] BAD_REQUEST = "HTTP/1.0 400 Bad Request\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
     private static Target.TlsSettings encryption(Target.TlsMode tlsMode) {
-        return new Target.TlsSettings(null, null, null, null, tlsMode, Target.CertVerification.ALL);
+        return new Target.TlsSettings(null, null, null, null, tlsMode, Target.CertVerification.ALL, null);
     }
 
     /// Returns the diagnosis of a server that replies to any input with the given bytes.

@@ -25,8 +25,8 @@ class TargetTest {
     /// @param connect returns what closes the connection
     @SuppressWarnings("NullAway") // it misses @Nullable on a nested type in a class file
     private static int firstByteSent(String scheme, Function<Target, Runnable> connect) throws IOException {
-        var encryption =
-                new Target.TlsSettings(null, null, null, null, Target.TlsMode.UNLESS_HTTP, Target.CertVerification.ALL);
+        var encryption = new Target.TlsSettings(
+                null, null, null, null, Target.TlsMode.UNLESS_HTTP, Target.CertVerification.ALL, null);
         try (var member = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             member.setSoTimeout((int) TIMEOUT.toMillis());
             var endpoint = scheme + "127.0.0.1:" + member.getLocalPort();

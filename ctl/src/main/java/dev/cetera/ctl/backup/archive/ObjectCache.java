@@ -78,7 +78,7 @@ public final class ObjectCache extends ForwardingDisk implements Closeable {
     }
 
     private TemporaryFile download(Path name) throws IOException {
-        var file = new TemporaryFile(disk, scratch);
+        var file = TemporaryFile.inTmpDir(disk, scratch);
         try (var in = store.read(name.toString())) {
             if (LogName.parse(name.toString()).isPresent()) {
                 var _ = in.readNBytes(Envelope.BYTES);

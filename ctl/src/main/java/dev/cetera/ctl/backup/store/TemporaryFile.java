@@ -3,6 +3,7 @@ package dev.cetera.ctl.backup.store;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.DiskFile;
 import dev.cetera.disk.ForwardingDisk;
+import dev.cetera.disk.IoErrors;
 import dev.cetera.disk.OpenMode;
 import dev.cetera.disk.UnsyncedDisk;
 import java.io.Closeable;
@@ -25,6 +26,15 @@ public final class TemporaryFile implements Closeable {
         } catch (IOException e) {
             file.close();
             throw e;
+        }
+    }
+
+    /// Creates a file in the directory that `TMPDIR` selects. A failure names that variable.
+    public static TemporaryFile inTmpDir(Disk disk, Path directory) throws IOException {
+        try {
+            return new TemporaryFile(disk, directory);
+        } catch (IOException e) {
+            throw IoErrors.ofTemporaryFile(e);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.cetera.ctl.command.cluster;
 
+import dev.cetera.api.ceterapb.ClientCertificates;
 import dev.cetera.api.ceterapb.ClusterStatusResponse;
 import dev.cetera.api.ceterapb.MemberStatus;
 import dev.cetera.ca.ClusterCa;
@@ -19,7 +20,9 @@ import java.util.List;
 
 /// The `ca` commands, which manage the file of `--cluster-ca`. Stateless.
 public final class CaCommands {
-    private static final Flag CA_VALIDITY = Flag.duration("validity", "87600h0m0s", "validity of the new CAs");
+    private static final Flag CA_VALIDITY = Flag.duration(
+                    "validity", "87600h0m0s", "validity of the new CAs, such as 8760h or 365d")
+            .withDays();
 
     public static final Command<Session> CA = Command.group(
             "ca <subcommand>",
@@ -36,17 +39,27 @@ public final class CaCommands {
                             "Writes the certificate files of a client, or of an etcd member",
                             IssueCommand::run,
                             Flag.text("output-dir", ".", "directory for the files"),
-                            Flag.duration("validity", "0s", "validity of the certificate; 0 means as long as the CA"),
+                            Flag.duration(
+                                            "validity",
+                                            "0s",
+                                            "validity of the certificate, such as 365d; 0 means as long as the CA")
+                                    .withDays(),
                             Flag.bool("peer", false, "write the files of an etcd member, for both of its ports"),
-                            Flag.list("san", "", "with --peer, the host names and IP addresses of the member's URLs"),
+                            Flag.list(
+                                    "san",
+                                    "",
+                                    "the host names and IP addresses of a proxy or, with --peer, of a member"),
+                            Flag.bool(
+                                    "no-common-name",
+                                    false,
+                                    "name no user, as a proxy and clients of etcd's JSON gateway need"),
                             Flag.bool("force", false, "replace existing files")),
                     Command.of(
                             "rotate <file>",
                             "Adds new CAs to the file, or drops the old ones",
                             CaCommands::rotate,
                             CA_VALIDITY,
-                            Flag.bool(
-                                    "drop", false, "drop the old CAs, if the cluster reports that no member uses them"),
+                            Flag.bool("drop", false, "drop the old CAs, if the cluster reports that nobody uses them"),
                             Flag.bool("force", false, "with --drop, do not query the cluster"))));
 
     private CaCommands() {}
@@ -95,16 +108,37 @@ public final class CaCommands {
             throw new CommandException(ExitCode.ERROR, file + " has no old CAs; run 'ca rotate' without --drop first");
         }
         if (!session.flags().isTrue("force")) {
-            var obstacles = dropBlockers(StatusCommand.query(session), ca.activeId());
+            var status = StatusCommand.query(session);
+            var obstacles = dropBlockers(status, ca.activeId());
             if (!obstacles.isEmpty()) {
                 throw new CommandException(
                         ExitCode.ERROR,
                         "not every member is known to use CA " + ca.activeId() + ": " + String.join("; ", obstacles)
                                 + ". Once they have their new files, repeat this; --force skips the check");
             }
+            requireNoClients(status.getClientCertificates(), ca.retiringId());
         }
         ClusterCaFile.replace(file, ca.dropRetiring());
         session.println("Dropped CA " + ca.retiringId() + " from " + file + ". Copy the file to each member.");
+    }
+
+    private static void requireNoClients(ClientCertificates clients, String caId) throws CommandException {
+        var names = clients.getCertificatesList().stream()
+                .filter(certificate -> certificate.getCa().equals(caId))
+                .map(certificate -> GoStrconv.quote(certificate.getName()))
+                .distinct()
+                .toList();
+        if (!names.isEmpty()) {
+            throw new CommandException(
+                    ExitCode.ERROR,
+                    "dropping CA " + caId + " would lock out " + String.join(", ", names)
+                            + ". Give them new files from 'ca issue', and repeat this once they have reconnected; --force skips the check");
+        }
+        if (!clients.getComplete()) {
+            throw new CommandException(
+                    ExitCode.ERROR,
+                    "a member has no complete record of its clients' certificates; --force skips the check");
+        }
     }
 
     private static List<String> dropBlockers(ClusterStatusResponse status, String activeId) {

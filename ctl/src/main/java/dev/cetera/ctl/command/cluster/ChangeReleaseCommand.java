@@ -115,7 +115,7 @@ final class ChangeReleaseCommand {
         plan.getWarningsList().forEach(warning -> print("Warning: " + warning + "."));
         if (mayLockOutClients(plan)) {
             print("Warning: from 3.4 on, a member with --trusted-ca-file requires a certificate from every client,"
-                    + (session.target().encryption().certificate() == null
+                    + (!session.target().encryption().hasCertificate()
                             ? " and this command has none."
                             : " which must be from that CA and valid for client authentication."));
         }

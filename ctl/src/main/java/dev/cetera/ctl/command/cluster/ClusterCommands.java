@@ -42,6 +42,31 @@ public final class ClusterCommands {
 
                             """),
                     Command.<Session>of(
+                            "certificates",
+                            "Lists the certificates that clients have recently presented, with CA and expiry",
+                            session -> StatusCommand.listCertificates(session)),
+                    Command.<Session>of(
+                            "recover",
+                            "Makes a survivor the only member, after the permanent loss of the quorum",
+                            session -> RecoverCommand.run(session),
+                            Flag.text(
+                                    "data-dir",
+                                    "",
+                                    "the survivor's data directory; the member may be running or stopped"),
+                            Flag.text(
+                                    "wal-dir",
+                                    "",
+                                    "its WAL directory, if that is separate and the member has not recorded it"),
+                            Flag.number(
+                                    "bump-revision",
+                                    0,
+                                    "raise the latest revision by this much; requires --mark-compacted"),
+                            Flag.bool(
+                                    "mark-compacted",
+                                    false,
+                                    "mark the raised revision as compacted, so that clients reload their caches"),
+                            Flag.bool("yes", false, "carry out the plan instead of only printing it")),
+                    Command.<Session>of(
                             "leave <member>",
                             "Retires a member, given its name or ID, if the others keep a quorum",
                             session -> LeaveCommand.run(session),

@@ -25,7 +25,7 @@ final class IssueCommand {
         var flags = session.flags();
         boolean peer = flags.isTrue("peer");
         var hosts = flags.list("san");
-        session.require(peer || hosts.isEmpty(), "--san requires --peer");
+        boolean isUser = hosts.isEmpty() && !flags.isTrue("no-common-name");
         session.require(!peer || !hosts.isEmpty(), "--peer requires --san with the hosts of the member's URLs");
         var validity = flags.duration("validity");
         session.require(validity.isZero() || validity.toSeconds() > 0, "--validity must be 0 or at least 1s");
@@ -44,7 +44,11 @@ final class IssueCommand {
                 writes.add(new PendingWrite(
                         IssuedFiles.inDirectory(Path.of(flags.text("output-dir")), port, name),
                         ca.trusted(port),
-                        peer ? ca.issueMember(port, name, hosts, now, notAfter) : ca.issueClient(name, now, notAfter)));
+                        peer
+                                ? ca.issueMember(port, name, hosts, now, notAfter)
+                                : isUser
+                                        ? ca.issueClient(name, now, notAfter)
+                                        : ca.issueWithoutUser(name, hosts, now, notAfter)));
             }
         } catch (IllegalArgumentException e) {
             throw CommandException.badArguments(String.valueOf(e.getMessage()));
@@ -70,6 +74,10 @@ final class IssueCommand {
             session.println("  --client-cert-auth " + flags(client, "trusted-ca-file", "cert-file", "key-file"));
             session.println("  --peer-client-cert-auth "
                     + flags(writes.getLast().files(), "peer-trusted-ca-file", "peer-cert-file", "peer-key-file"));
+        } else if (!hosts.isEmpty()) {
+            session.println("Flags for grpc-proxy start:");
+            session.println("  " + flags(client, "cacert", "cert", "key"));
+            session.println("  " + flags(client, "trusted-ca-file", "cert-file", "key-file"));
         } else {
             session.println("Flags for ceteractl and etcdctl:");
             session.println("  " + flags(client, "cacert", "cert", "key"));

@@ -112,7 +112,8 @@ public final class MirrorCommand {
                         key,
                         null,
                         encrypted ? Target.TlsMode.UNLESS_HTTP : Target.TlsMode.FOR_HTTPS,
-                        Target.CertVerification.ALL));
+                        Target.CertVerification.ALL,
+                        null));
     }
 
     private static @Nullable Path file(Flags flags, String name) {

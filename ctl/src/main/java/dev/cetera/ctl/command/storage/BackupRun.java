@@ -102,7 +102,12 @@ final class BackupRun {
             return Path.of(spoolDir);
         }
         var temporary = session.terminal().temporaryDirectory();
-        var probe = Files.createTempFile(temporary, "ceteractl-", ".tmp");
+        Path probe;
+        try {
+            probe = Files.createTempFile(temporary, "ceteractl-", ".tmp");
+        } catch (IOException e) {
+            throw IoErrors.ofTemporaryFile(e);
+        }
         var uid = Files.getAttribute(probe, "unix:uid");
         Files.delete(probe);
         var root = temporary.resolve("ceteractl-spool-" + uid);

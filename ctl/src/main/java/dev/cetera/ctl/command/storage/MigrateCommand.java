@@ -6,6 +6,7 @@ import dev.cetera.ctl.migrate.Migration;
 import dev.cetera.ctl.migrate.StorageVersionMigration;
 import dev.cetera.ctl.migrate.V2StoreLoader;
 import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.Exec;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.disk.Disk;
@@ -138,7 +139,7 @@ public final class MigrateCommand {
             migration.migrateUnchanged(nodes);
             return;
         }
-        var program = new ProcessBuilder(transformer)
+        var program = Exec.builder(List.of(transformer))
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         try {

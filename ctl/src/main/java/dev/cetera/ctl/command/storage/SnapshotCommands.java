@@ -30,7 +30,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /// The `snapshot` commands, which save a member's snapshot, inspect it, and restore it as a member of a new cluster,
@@ -112,14 +111,19 @@ public final class SnapshotCommands {
     private static String saveToFile(Session session) throws CommandException, IOException {
         var path = Path.of(session.arg(0));
         var partFile = Path.of(session.arg(0) + ".part");
+        FileChannel out;
         try {
-            Files.write(partFile, new byte[0]);
+            // A leftover file may be a link, or open in another user's process.
+            if (!Files.isDirectory(partFile)) {
+                Files.deleteIfExists(partFile);
+            }
+            out = SnapshotFile.create(partFile);
         } catch (IOException e) {
             throw CommandException.badArguments("could not open " + partFile + " (" + reason(e, "open") + ")");
         }
         String version;
-        try {
-            version = receive(session, partFile);
+        try (out) {
+            version = receive(session, out);
         } catch (EtcdException | IOException | CommandException e) {
             Files.deleteIfExists(partFile);
             throw switch (e) {
@@ -150,9 +154,8 @@ public final class SnapshotCommands {
     }
 
     /// Returns the storage version that the member reports; empty for none.
-    private static String receive(Session session, Path partFile) throws CommandException, IOException {
-        try (var snapshot = maintenance(session).snapshot();
-                var out = FileChannel.open(partFile, StandardOpenOption.WRITE)) {
+    private static String receive(Session session, FileChannel out) throws CommandException, IOException {
+        try (var snapshot = maintenance(session).snapshot()) {
             var stream = new SnapshotStream(snapshot);
             var chunk = new byte[CHUNK_BYTES];
             int count = stream.read(chunk);

@@ -64,7 +64,7 @@ record StoredSnapshot(Session session, ObjectStore store, String name) {
     Disk download() throws CommandException, IOException {
         var in = read();
         var file = StoreFlags.closeWithSession(
-                session, new TemporaryFile(Disk.real(), session.terminal().temporaryDirectory()));
+                session, TemporaryFile.inTmpDir(Disk.real(), session.terminal().temporaryDirectory()));
         var _ = FileStreams.write(file.file(), 0, in::transferTo);
         return file.asDisk(Path.of(name));
     }

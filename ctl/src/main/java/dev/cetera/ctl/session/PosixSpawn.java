@@ -1,0 +1,170 @@
+package dev.cetera.ctl.session;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import dev.cetera.golang.RawText;
+import java.io.File;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandle;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+
+/// Starts and awaits processes through the C library, on Linux on x86-64 and aarch64. `ProcessBuilder` closes inherited
+/// descriptors, passes only text, and reports a signal like an exit code. Stateless.
+@SuppressWarnings("restricted") // this class exists to make native calls
+final class PosixSpawn {
+    private static final int SIGHUP = 1;
+    private static final int SIGINT = 2;
+    private static final int SIGCHLD = 17;
+    private static final int SIG_DFL = 0;
+    private static final int ENOEXEC = 8;
+    private static final int O_RDONLY = 0;
+    private static final int WNOHANG = 1;
+    private static final int POSIX_SPAWN_SETSIGDEF = 4;
+    private static final int POSIX_SPAWN_SETSIGMASK = 8;
+
+    /// More than the size of any of the opaque structures and messages.
+    private static final int STRUCT_BYTES = 1024;
+
+    /// Covers the descriptors that other threads open while a process is being started.
+    private static final int DESCRIPTOR_MARGIN = 64;
+
+    /// One signature serves all functions, because linking each takes time. On these platforms, integers and pointers
+    /// are passed in the same registers, and a function ignores those that it does not declare.
+    private static final MethodHandle CALL = Linker.nativeLinker()
+            .downcallHandle(
+                    FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG));
+
+    private PosixSpawn() {}
+
+    /// Starts a process that reads `/dev/null`, and returns its ID. All strings are [RawText].
+    ///
+    /// @param descriptors those that it inherits besides standard output and standard error
+    /// @throws IOException with Go's message
+    static int start(String file, List<String> command, List<String> environment, Set<Integer> descriptors)
+            throws IOException {
+        try (var arena = Arena.ofConfined()) {
+            // If the caller has left SIGCHLD ignored, the kernel would discard the exit status.
+            call("signal", SIGCHLD, SIG_DFL);
+            var pid = arena.allocate(JAVA_INT);
+            long actions = fileActions(arena, descriptors);
+            long attributes = signalAttributes(arena);
+            long argv = strings(arena, command);
+            long envp = strings(arena, environment);
+            int error = (int) call("posix_spawn", pid.address(), string(arena, file), actions, attributes, argv, envp);
+            call("posix_spawn_file_actions_destroy", actions);
+            call("posix_spawnattr_destroy", attributes);
+            if (error == ENOEXEC && !file.equals("/bin/sh")) {
+                // A script without an interpreter line, which execvp(3) would run too.
+                var shellCommand = new ArrayList<>(List.of("/bin/sh", file));
+                shellCommand.addAll(command.subList(1, command.size()));
+                return start("/bin/sh", shellCommand, environment, descriptors);
+            }
+            if (error != 0) {
+                throw new IOException("fork/exec " + file + ": " + message("strerror", error));
+            }
+            return pid.get(JAVA_INT, 0);
+        }
+    }
+
+    private static long fileActions(Arena arena, Set<Integer> inherited) {
+        long actions = struct(arena);
+        call("posix_spawn_file_actions_init", actions);
+        call("posix_spawn_file_actions_addopen", actions, 0, string(arena, "/dev/null"), O_RDONLY);
+        // The JVM opens its files and sockets without O_CLOEXEC.
+        int highest = 0;
+        for (var name : Objects.requireNonNullElse(new File("/proc/self/fd").list(), new String[0])) {
+            highest = Math.max(highest, Integer.parseInt(name));
+        }
+        for (int descriptor = 3; descriptor <= highest + DESCRIPTOR_MARGIN; descriptor++) {
+            if (!inherited.contains(descriptor)) {
+                call("posix_spawn_file_actions_addclose", actions, descriptor);
+            }
+        }
+        return actions;
+    }
+
+    /// As in Go, no signal is blocked, and only SIGHUP and SIGINT stay ignored.
+    private static long signalAttributes(Arena arena) {
+        long attributes = struct(arena);
+        long signals = struct(arena);
+        call("posix_spawnattr_init", attributes);
+        call("sigemptyset", signals);
+        call("posix_spawnattr_setsigmask", attributes, signals);
+        call("sigfillset", signals);
+        call("sigdelset", signals, SIGHUP);
+        call("sigdelset", signals, SIGINT);
+        call("posix_spawnattr_setsigdefault", attributes, signals);
+        call("posix_spawnattr_setflags", attributes, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
+        return attributes;
+    }
+
+    /// Waits for the end of a process.
+    static Exec.Outcome await(int pid) {
+        try (var arena = Arena.ofConfined()) {
+            var result = arena.allocate(JAVA_INT);
+            int ended = 0;
+            while (ended == 0) {
+                ended = (int) call("waitpid", pid, result.address());
+                if (ended < 0) {
+                    // Returns 0 if a signal has only interrupted the wait.
+                    ended = (int) call("waitpid", pid, result.address(), WNOHANG);
+                }
+            }
+            if (ended < 0) {
+                return new Exec.Outcome(1, "wait: no child processes");
+            }
+            int status = result.get(JAVA_INT, 0);
+            int signal = status & 0x7f;
+            var coreNote = (status & 0x80) == 0 ? "" : " (core dumped)";
+            return signal == 0
+                    ? Exec.Outcome.ofExit(status >> 8)
+                    : new Exec.Outcome(255, "signal: " + message("strsignal", signal) + coreNote);
+        }
+    }
+
+    /// Returns the C library's text in Go's form, which begins in lowercase unless it begins with an acronym.
+    private static String message(String function, int number) {
+        var text = MemorySegment.ofAddress(call(function, number))
+                .reinterpret(STRUCT_BYTES)
+                .getString(0);
+        return Character.isLowerCase(text.charAt(1)) ? Character.toLowerCase(text.charAt(0)) + text.substring(1) : text;
+    }
+
+    private static long struct(Arena arena) {
+        return arena.allocate(STRUCT_BYTES, Long.BYTES).address();
+    }
+
+    private static long string(Arena arena, String text) {
+        var bytes = RawText.bytes(text).toByteArray();
+        return arena.allocate(bytes.length + 1L)
+                .copyFrom(MemorySegment.ofArray(bytes))
+                .address();
+    }
+
+    private static long strings(Arena arena, List<String> texts) {
+        var pointers = new long[texts.size() + 1];
+        for (int i = 0; i < texts.size(); i++) {
+            pointers[i] = string(arena, texts.get(i));
+        }
+        return arena.allocateFrom(JAVA_LONG, pointers).address();
+    }
+
+    private static long call(String function, long... arguments) {
+        var address = Linker.nativeLinker().defaultLookup().findOrThrow(function);
+        var padded = Arrays.copyOf(arguments, 6);
+        try {
+            return (long) CALL.invokeExact(address, padded[0], padded[1], padded[2], padded[3], padded[4], padded[5]);
+        } catch (Throwable e) {
+            throw new IllegalStateException("a system call cannot throw", e);
+        }
+    }
+}
