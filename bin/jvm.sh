@@ -83,6 +83,10 @@ jvm_options() {
         -XX:+UseSerialGC -XX:TieredStopAtLevel=1
         # As above; here Netty is the one within grpc-netty-shaded.
         -Dio.grpc.netty.shaded.io.netty.jfr.enabled=false
+        # Standard output is for data. JAVA_TOOL_OPTIONS may be meant for another release of Java.
+        -XX:+DisplayVMOutputToStderr -XX:+IgnoreUnrecognizedVMOptions
+        # The default reserves 1 GiB of address space, which `ulimit -v` may not allow.
+        -XX:CompressedClassSpaceSize=64m
       )
       # Reflection would generate classes for calls that are made once.
       tune -Djdk.reflect.useNativeAccessorOnly=true
@@ -92,11 +96,9 @@ jvm_options() {
       ;;
     lab)
       # A load generator shares the machine with the servers: little heap, no collector threads of its own. What simulates
-      # has the machine to itself, and what checks histories searches. What is broken on purpose is loaded anew each time and
-      # runs for seconds: too short for the better compiler.
+      # has the machine to itself, and what checks histories searches.
       case ${2:-} in
         sim) jvm+=(-XX:+UseParallelGC -XX:MaxRAMPercentage=50) ;;
-        mutations) jvm+=(-XX:+UseParallelGC -XX:TieredStopAtLevel=1 -Xmx4g) ;;
         campaign) jvm+=(-XX:+UseSerialGC -Xmx2g) ;;
         # The hot classes of a server, with its collector: barriers cost, too.
         micro) jvm+=(-XX:+UseG1GC -Xmx1500m) ;;
@@ -148,10 +150,10 @@ use_users_collector() {
 
 # Adds to `jvm` the default sizes of a member's heap, except where the user has set them.
 default_heap() {
-  # In a smaller heap, a nearly empty member would collect all the time under load. The unused part takes no memory.
+  # In a smaller heap, a nearly empty member would collect all the time under load. An idle one shrinks it again.
   case $users_options in
     *-Xm[sx]* | *HeapSize=* | *RAMPercentage=*) ;;
-    *) jvm+=(-XX:MinHeapSize=96m -XX:InitialHeapSize=96m) ;;
+    *) jvm+=(-XX:MinHeapSize=32m -XX:InitialHeapSize=96m) ;;
   esac
   # The rest of the memory is for the JVM itself, network buffers and the page cache. Below about 330 MiB they need more of it.
   # Any explicit percentage lets the heap of a large machine outgrow compressed pointers, unless these are requested too.
@@ -178,7 +180,43 @@ backup_jars() {
 # Appends them to `class_path` if the arguments $@ may be a command that uses them. Every jar slows the start, because
 # the search for service providers opens it. The AOT cache stays valid when its class path is extended.
 add_backup_jars() {
-  case " $* " in *' backup '* | *' snapshot '* | *' ca '*) class_path+=$(backup_jars) ;; esac
+  case " $* ${CETERACTL_CLUSTER_CA:+ca} ${ETCDCTL_CLUSTER_CA:+ca} " in
+    *' backup '* | *' snapshot '* | *' ca '* | *' recover '* | *' --cluster-ca'*) class_path+=$(backup_jars) ;;
+  esac
+}
+
+# Does for the JVM what Go's runtime does or tolerates.
+prepare_process() {
+  # The JVM's own files would take the numbers of closed standard descriptors.
+  true 3>&2 || exec 2>/dev/null
+  true 2>/dev/null 3>&1 || exec >/dev/null
+  true 2>/dev/null 3<&0 || exec </dev/null
+  # The JVM does not start in a removed directory. As there, no file can be created in this one.
+  pwd -P >/dev/null 2>&1 || cd /proc/self/fdinfo 2>/dev/null || true
+  trap '' USR1 ALRM VTALRM PROF XCPU IO PWR 2>/dev/null || true
+}
+
+# Exports an installed UTF-8 locale with untranslated system errors, if there is one.
+use_utf8_locale() {
+  local one_character=$'\303\251'
+  unset LANGUAGE
+  export LC_ALL=C.UTF-8
+  [ ${#one_character} = 1 ] || LC_ALL=en_US.UTF-8
+} 2>/dev/null
+
+# Records the caller's variables and descriptors if the arguments $@ may be a command that starts programs, which get them
+# back. procfs has the variables as they were before bash and the launcher changed any.
+save_inheritance() {
+  local entry count=0
+  case " $* " in *' lock '* | *' watch '* | *' exec-watch '* | *' migrate '*) ;; *) return 0 ;; esac
+  [ -r /proc/self/environ ] || return 0
+  while IFS= read -rd '' entry; do export "CETERA_INHERITED_ENV_$((count++))=$entry"; done </proc/self/environ
+  export CETERA_INHERITED_FDS=
+  for entry in /proc/self/fd/*; do
+    if [ -e "$entry" ] && [ ! "$entry" -ef "$0" ]; then CETERA_INHERITED_FDS+=" ${entry##*/}"; fi
+  done
+  # The JVM would raise the limit of open files for those programs too.
+  [[ ! $(ulimit -n) =~ [0-9]{4} ]] || tune -XX:-MaxFDLimit
 }
 
 # ---- The AOT cache: classes as they are after loading and linking, and what the JVM noted of the code that ran most, made by

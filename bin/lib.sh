@@ -63,7 +63,7 @@ find_jdk() {
     "or set JAVA_HOME to where it is."
 }
 
-# Runs Maven under the JDK that was found. Its own libraries use what newer JDKs warn about, hence the first option.
+# Runs Maven under the JDK that was found.
 # A build is too short for C2 to pay off, unless it runs the analyzers; `maven_compiler` then has other options.
 maven() {
   if ! command -v mvn >/dev/null; then
@@ -71,7 +71,7 @@ maven() {
     . "$root/bin/install.sh"
     apt_install maven || die "Maven is needed to build Cetera: apt-get install maven (3.8 or newer)."
   fi
-  MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow -XX:+UseParallelGC ${maven_compiler--XX:TieredStopAtLevel=1} ${MAVEN_OPTS:-}" \
+  MAVEN_OPTS="-XX:+UseParallelGC ${maven_compiler--XX:TieredStopAtLevel=1} ${MAVEN_OPTS:-}" \
     mvn -B -ntp -Dstyle.color=never -f "$root/pom.xml" "$@"
 }
 
@@ -123,6 +123,12 @@ build() {
   alone build_unless_done "$1"
 }
 
+# Records for bin/test that the classes compiled from now on have not been through the analyzers.
+mark_unchecked() {
+  mkdir -p "$root/target"
+  [ -e "$root/target/.unchecked" ] || : >"$root/target/.unchecked"
+}
+
 # Server and command line are always built together, or one would take the other's jars away.
 build_unless_done() {
   local modules=(launcher ctl) module tests=-Dmaven.test.skip
@@ -139,8 +145,7 @@ build_unless_done() {
     rm -rf "$root/$module/target/lib"
   done
   rm -rf "$root"/*/target/cetera-*.jar
-  # Tells bin/test that Maven's up-to-date classes have not been through the analyzers.
-  mkdir -p "$root/target" && : >"$root/target/.unchecked"
+  mark_unchecked
   (set -o pipefail && maven -pl "$(IFS=, && echo "${modules[*]}")" -am package -Dquick "$tests" 2>&1 |
     maven_progress >&2) || die "the build failed; run it in full with: bin/test"
   for module in "${modules[@]}"; do

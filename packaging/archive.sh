@@ -2,8 +2,8 @@
 # shellcheck disable=SC2154 # bin/package sources this file and sets the variables
 # Assembles `tree`, the self-contained installation, and the archive of it.
 
-# Modules that no code refers to, for diagnosis: jcmd, and agents such as profilers.
-diagnostic_modules=(jdk.jcmd java.instrument)
+# Modules that no code refers to, for diagnosis: jcmd, JMX, and agents such as profilers.
+diagnostic_modules=(jdk.jcmd jdk.management.agent jdk.management.jfr java.instrument)
 # Modules that libraries refer to only for optional adapters. They are linked if Cetera's own code needs them.
 optional_modules=(java.sql java.desktop)
 # The JDK's tools run for seconds.

@@ -102,6 +102,16 @@ groups:
         annotations:
           summary: '{{ $labels.file }} of {{ $labels.instance }} expires within 2 days, or has expired.'
           runbook_url: docs/security.md#rotating-certificates
+      - alert: CeteraClientCertificateExpiresSoon
+        # Short-lived certificates are usually renewed before the last quarter of their lifetime.
+        expr: >-
+          cetera_client_certificate_expiry_timestamp_seconds{job=~".+"} - time()
+          < clamp_max(cetera_client_certificate_lifetime_seconds{job=~".+"} / 4, 14 * 86400)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The certificate of client {{ $labels.name }} at {{ $labels.instance }} expires soon, or has expired.'
+          runbook_url: docs/security.md#client-certificates-in-use
   - name: cetera-backup
     rules:
       # A job is a recorder's by its name, by its metrics of the last day, or by this alert while it has a target. A
@@ -160,6 +170,20 @@ groups:
           summary: >-
             {{ $labels.limit }} of {{ $labels.prefix }}{{ $labels.user }}{{ $labels.address }} is more than 90% used.
           runbook_url: docs/usage.md#limits
+      - alert: CeteraDiskStalled
+        expr: cetera_failover_slow_disk{job=~".+"} == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has a slow or hung disk.'
+          runbook_url: docs/failover.md#finding-the-fault
+      - alert: CeteraLinkCut
+        expr: cetera_failover_cut_link{job=~".+"} == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has no link to member {{ $labels.Remote }}.'
+          runbook_url: docs/failover.md#finding-the-fault
       - alert: CeteraLimitRefusing
         expr: rate(cetera_limit_refusals_total{job=~".+"}[5m]) > 0
         for: 10m

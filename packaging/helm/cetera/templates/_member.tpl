@@ -76,6 +76,9 @@ spec:
         - name: INITIAL_CLUSTER_STATE
           valueFrom:
             configMapKeyRef: {name: {{ include "cetera.name" . }}-members, key: initialClusterState}
+        {{- if include "cetera.caSecret" . }}
+        - {name: CETERACTL_CLUSTER_CA, value: /etc/cetera/ca/cluster.pem}
+        {{- end }}
         {{- with (.Values.auth).rootSecretName }}
         - {name: ETCD_JOIN_USER, value: root}
         - name: ETCD_JOIN_PASSWORD
