@@ -12,6 +12,9 @@
 //	steady RATE MILLIS        writes at a fixed rate per second, through one client that has all endpoints
 //	nodes N                   adds the objects of Kubernetes nodes until there are N
 //	kubernetes MILLIS         sends the traffic of these nodes
+//	fill N                    writes the N keys that list and list-keys read
+//	KIND CLIENTS BYTES MILLIS repeats one of list, list-keys, hash, read, write, renew, lock and reconnect; BYTES is
+//	                          the size of the value of read and write
 //
 // After each it prints the number of operations, the elapsed seconds and the 99th percentile of the latency in
 // milliseconds. The first failure goes to standard error and ends the program with exit code 1.
@@ -87,6 +90,10 @@ func (g *generator) run(line string, results *recorder) error {
 		return closedLoop(g.connections, args[0], args[1], millis(args[2]), results, g.keys.put)
 	case name == "get" && len(args) == 3:
 		return closedLoop(g.connections, args[0], args[1], millis(args[2]), results, g.keys.get)
+	case name == "fill" && len(args) == 1:
+		return fill(g.connections[0], args[0])
+	case len(args) == 3:
+		return g.work(name, args[0], args[1], args[2], results)
 	case name == "nodes" && len(args) == 1:
 		return g.cluster.grow(g.connections, args[0], results)
 	case name == "kubernetes" && len(args) == 1:
@@ -111,14 +118,20 @@ func (g *generator) dial(endpoints ...string) (*clientv3.Client, error) {
 	return clientv3.New(config)
 }
 
-func (g *generator) steady(perSecond int, duration time.Duration, results *recorder) error {
+func (g *generator) balancedClient() (*clientv3.Client, error) {
+	var err error
 	if g.balanced == nil {
-		var err error
-		if g.balanced, err = g.dial(g.endpoints...); err != nil {
-			return err
-		}
+		g.balanced, err = g.dial(g.endpoints...)
 	}
-	return openLoop(g.balanced, perSecond, duration, results, g.keys.put)
+	return g.balanced, err
+}
+
+func (g *generator) steady(perSecond int, duration time.Duration, results *recorder) error {
+	client, err := g.balancedClient()
+	if err != nil {
+		return err
+	}
+	return openLoop(client, perSecond, duration, results, g.keys.put)
 }
 
 func (g *generator) connect(count int, results *recorder) error {

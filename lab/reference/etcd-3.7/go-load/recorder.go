@@ -19,6 +19,11 @@ func newRecorder() *recorder {
 	return &recorder{start: time.Now()}
 }
 
+// restart excludes the time so far. No operation may be running.
+func (r *recorder) restart() {
+	r.start = time.Now()
+}
+
 func (r *recorder) add(latency time.Duration) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()

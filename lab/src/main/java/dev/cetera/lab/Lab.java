@@ -3,6 +3,7 @@ package dev.cetera.lab;
 import dev.cetera.lab.campaign.CampaignCommand;
 import dev.cetera.lab.compare.CompareCommand;
 import dev.cetera.lab.differential.DifferentialCommand;
+import dev.cetera.lab.failover.FailoverCommand;
 import dev.cetera.lab.fuzz.FuzzCommand;
 import dev.cetera.lab.load.BackupLag;
 import dev.cetera.lab.load.Bench;
@@ -11,8 +12,7 @@ import dev.cetera.lab.load.CatchUp;
 import dev.cetera.lab.load.Footprint;
 import dev.cetera.lab.load.Pauses;
 import dev.cetera.lab.micro.MicroCommand;
-import dev.cetera.lab.mutation.MutationsCommand;
-import dev.cetera.lab.sim.SimCommand;
+import dev.cetera.lab.sim.runner.SimCommand;
 import dev.cetera.lab.upgrade.UpgradeCommand;
 import java.io.IOException;
 import picocli.CommandLine;
@@ -32,10 +32,10 @@ import picocli.CommandLine.Command;
             CatchUp.class,
             CompareCommand.class,
             DifferentialCommand.class,
+            FailoverCommand.class,
             Footprint.class,
             FuzzCommand.class,
             MicroCommand.class,
-            MutationsCommand.class,
             Pauses.class,
             SimCommand.class,
             UpgradeCommand.class

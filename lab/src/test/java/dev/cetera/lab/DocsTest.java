@@ -2,23 +2,31 @@ package dev.cetera.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.source.tree.ClassTree;
+import com.sun.source.tree.MethodTree;
+import com.sun.source.tree.Tree;
+import com.sun.source.tree.VariableTree;
+import com.sun.source.util.JavacTask;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Compiles the Java examples in the documentation and resolves its relative links.
+/// Compiles the Java examples in the documentation and resolves its relative links and `Class.member` names.
 final class DocsTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Pattern FENCE = Pattern.compile("(?ms)^ *```(\\w*)[^\\n]*\\n(.*?)^ *```");
@@ -26,6 +34,9 @@ final class DocsTest {
     private static final Pattern SERVER_API = Pattern.compile("dev\\.cetera\\.(?!client\\.|api\\.|junit\\.)");
     private static final Pattern LINK = Pattern.compile("(?m)(?:]\\(|^\\[[^]\\n]+]: +|\\b(?:src|href)=\")([^\\s)\"]+)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#{1,6} +(.+)$");
+    private static final Pattern MEMBER_NAME = Pattern.compile("`([A-Z][a-z]\\w*)((?:\\.\\w+)+)[`(]");
+    private static final Pattern FILE_SUFFIX = Pattern.compile("\\.(java|md|yaml)");
+    private static final Set<String> JDK_CLASSES = Set.of("Flow", "System");
 
     @Test
     void javaExamplesCompile(@TempDir Path directory) throws IOException {
@@ -89,6 +100,71 @@ final class DocsTest {
         }
         assertThat(brokenLinks).isEmpty();
         assertThat(links).isPositive();
+    }
+
+    @Test
+    void namesOfClassMembersResolve() throws IOException {
+        var sources = sourcesByClassName();
+        var deadNames = new ArrayList<String>();
+        int names = 0;
+        for (var page : pages()) {
+            var name = MEMBER_NAME.matcher(prose(page));
+            while (name.find()) {
+                if (FILE_SUFFIX.matcher(name.group(2)).matches() || JDK_CLASSES.contains(name.group(1))) {
+                    continue;
+                }
+                names++;
+                boolean found = false;
+                for (var source : sources.getOrDefault(name.group(1), List.of())) {
+                    found |= declarations(source)
+                            .containsAll(List.of(name.group(2).substring(1).split("\\.", -1)));
+                }
+                if (!found) {
+                    deadNames.add(ROOT.relativize(page) + ": " + name.group(1) + name.group(2));
+                }
+            }
+        }
+        assertThat(deadNames).isEmpty();
+        assertThat(names).isPositive();
+    }
+
+    /// Sources rather than classes, because not every module is on this class path.
+    private static Map<String, List<Path>> sourcesByClassName() throws IOException {
+        var sources = new ArrayList<Path>();
+        try (var modules = Files.newDirectoryStream(ROOT, module -> Files.isDirectory(module.resolve("src")))) {
+            for (var module : modules) {
+                try (var files = Files.walk(module.resolve("src"))) {
+                    files.filter(file -> file.toString().endsWith(".java")).forEach(sources::add);
+                }
+            }
+        }
+        return sources.stream()
+                .collect(Collectors.groupingBy(
+                        file -> file.getFileName().toString().replace(".java", "")));
+    }
+
+    /// The names of the types, methods and fields in a source file.
+    private static Set<String> declarations(Path source) throws IOException {
+        var compiler = ToolProvider.getSystemJavaCompiler();
+        var pending = new ArrayDeque<Tree>();
+        try (var files = compiler.getStandardFileManager(null, Locale.ROOT, StandardCharsets.UTF_8)) {
+            var task = (JavacTask)
+                    compiler.getTask(null, files, null, List.of("-proc:none"), null, files.getJavaFileObjects(source));
+            task.parse().forEach(unit -> pending.addAll(unit.getTypeDecls()));
+        }
+        var names = new HashSet<String>();
+        while (!pending.isEmpty()) {
+            switch (pending.remove()) {
+                case ClassTree type -> {
+                    names.add(type.getSimpleName().toString());
+                    pending.addAll(type.getMembers());
+                }
+                case MethodTree method -> names.add(method.getName().toString());
+                case VariableTree field -> names.add(field.getName().toString());
+                default -> {}
+            }
+        }
+        return names;
     }
 
     @Test

@@ -20,7 +20,7 @@ class ImportsTest {
     private static final List<String> ORDER = List.of("""
             testkit api x509 endpoint prometheus golang version ca raft
             disk bolt raftpb wal snap
-            heap schema index mvcc watch lease auth entry v2 cluster apply
+            heap scan schema index mvcc watch lease auth entry v2 cluster recovery apply
             client.call client.transport client.raw
             client client.concurrency client.namespace client.leasing client.mirror client.naming
             client.ordering junit spring
@@ -31,8 +31,8 @@ class ImportsTest {
             ctl.command.auth ctl.command.cluster ctl.command.concurrency ctl.command.kv ctl.command.storage
             ctl.command ctl.v2 ctl
             config logs metrics tls token loop memory
-            node node.spi node.release node.bootstrap node.join node.snapshot node.raft node.apply node.lease node.task
-            node.engine node.autopilot
+            node node.spi node.certificate node.bootstrap node.join node.snapshot node.failover node.raft node.apply node.lease
+            node.release node.integrity node.task node.engine node.autopilot
             node.request node.runtime
             rpc rpc.interceptor rpc.call rpc.service rpc.watch rpc.concurrency
             usage limits audit tracing
@@ -40,8 +40,9 @@ class ImportsTest {
             peer.codec peer.client peer.api peer.rafthttp
             proxy.tcp proxy.grpc.call proxy.grpc.watch proxy.grpc proxy.v2
             warmup embed training launcher
-            lab.history lab.model lab.check lab.workload lab.proxy lab.cluster lab.sim lab.campaign lab.fuzz
-            lab.stats lab.load lab.compare lab.micro lab.mutation lab.upgrade lab.differential lab
+            lab.history lab.model lab.check lab.workload lab.proxy lab.cluster
+            lab.sim lab.sim.autopilot lab.sim.runner lab.campaign lab.fuzz
+            lab.stats lab.load lab.compare lab.failover lab.micro lab.upgrade lab.differential lab
             """.strip().split("\\s+", -1));
 
     /// Imports that the order would allow, but that would join parts which are meant to be independent: a pattern of

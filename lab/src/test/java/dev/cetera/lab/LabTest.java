@@ -2,8 +2,10 @@ package dev.cetera.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class LabTest {
     @Test
     void labErrorExitsWith3() {

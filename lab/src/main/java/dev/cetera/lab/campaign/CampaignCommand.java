@@ -108,9 +108,7 @@ public final class CampaignCommand implements Callable<Integer> {
     /// Returns the server program with automatic builds disabled. `bin/lab` has already built it, and a restarting
     /// member must not wait for the compiler.
     private Program program() {
-        Program program = Program.named(server)
-                .withEnvironment(Map.of("CETERA_BUILD", "never"))
-                .withoutWarmUp();
+        Program program = Program.named(server).withEnvironment(Map.of("CETERA_BUILD", "never"));
         try {
             var _ = program.version();
         } catch (UncheckedIOException | IllegalStateException e) {

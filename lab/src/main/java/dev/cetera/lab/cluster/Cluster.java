@@ -33,10 +33,8 @@ public final class Cluster implements AutoCloseable {
     /// The name of all non-members in a [Network].
     public static final String CLIENTS = "clients";
 
-    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
-
-    /// The deadline for a membership change, which waits for its entry on a member that may have lost its leader.
-    private static final Duration MEMBERSHIP_TIMEOUT = Duration.ofSeconds(10);
+    /// Includes the TLS handshake with a member that has just started, and the election that an entry may wait for.
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
     private final Path root;
     private final List<String> flags;
@@ -190,7 +188,7 @@ public final class Cluster implements AutoCloseable {
             Member current = leader();
             if (current != target) {
                 var _ = connection(current)
-                        .maintenance(MEMBERSHIP_TIMEOUT)
+                        .maintenance(CALL_TIMEOUT)
                         .moveLeader(MoveLeaderRequest.newBuilder()
                                 .setTargetID(status(target).getHeader().getMemberId())
                                 .build());
@@ -233,7 +231,7 @@ public final class Cluster implements AutoCloseable {
         eventually(name + " is added", () -> {
             if (idOf(newMember, via) == 0) {
                 var _ = connection(via)
-                        .cluster(MEMBERSHIP_TIMEOUT)
+                        .cluster(CALL_TIMEOUT)
                         .memberAdd(MemberAddRequest.newBuilder()
                                 .addPeerURLs(newMember.peerUrl())
                                 .setIsLearner(isLearner)
@@ -265,7 +263,7 @@ public final class Cluster implements AutoCloseable {
         eventually(learner.name() + " is promoted", () -> {
             if (status(learner).getIsLearner()) {
                 var _ = connection(via)
-                        .cluster(MEMBERSHIP_TIMEOUT)
+                        .cluster(CALL_TIMEOUT)
                         .memberPromote(MemberPromoteRequest.newBuilder()
                                 .setID(idOf(learner, via))
                                 .build());
@@ -280,7 +278,7 @@ public final class Cluster implements AutoCloseable {
             long id = idOf(member, via);
             if (id != 0) {
                 var _ = connection(via)
-                        .cluster(MEMBERSHIP_TIMEOUT)
+                        .cluster(CALL_TIMEOUT)
                         .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
             }
             return idOf(member, via) == 0;

@@ -131,6 +131,11 @@ public final class Member implements AutoCloseable {
         return log;
     }
 
+    /// Returns the client URL that the member advertises, which may be a proxy's.
+    public String advertisedEndpoint() {
+        return scheme() + advertisedClientPort;
+    }
+
     /// Returns the client URL that the member listens on.
     public String endpoint() {
         return scheme() + clientPort;

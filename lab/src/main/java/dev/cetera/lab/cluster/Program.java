@@ -71,6 +71,7 @@ public record Program(String name, List<String> command, Map<String, String> env
         String testOptions = "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining"
                 + " -XX:+UseSerialGC -XX:Tier3InvocationThreshold=1000 -XX:Tier3MinInvocationThreshold=500";
         return localBuild()
+                .withoutWarmUp()
                 .withEnvironment(Map.of("CETERA_JAVA_OPTS", testOptions + " -XX:-VerifySharedSpaces " + userOptions));
     }
 
@@ -79,10 +80,15 @@ public record Program(String name, List<String> command, Map<String, String> env
         return name.equals("cetera") ? underTest() : named(name);
     }
 
+    /// As [#asShipped], without the warm-up.
+    public static Program underLoad() {
+        return asShipped().withoutWarmUp();
+    }
+
     /// Returns the program under test: `bin/cetera` as built by the running Maven build, or the program
     /// [named][#named] by the system property `cetera.server`. The first call after a build creates the AOT caches,
     /// which can take a minute.
-    public static Program underLoad() {
+    public static Program asShipped() {
         trainAotOnce();
         return localBuild();
     }
@@ -90,7 +96,7 @@ public record Program(String name, List<String> command, Map<String, String> env
     private static Program localBuild() {
         Program program = named(System.getProperty("cetera.server", "cetera"));
         // A nested build would overwrite the jars that this process is running from.
-        return new Program(program.name(), program.command(), Map.of("CETERA_BUILD", "never")).withoutWarmUp();
+        return new Program(program.name(), program.command(), Map.of("CETERA_BUILD", "never"));
     }
 
     private static synchronized void trainAotOnce() {
@@ -157,7 +163,7 @@ public record Program(String name, List<String> command, Map<String, String> env
     }
 
     /// Returns a copy that does not warm up unless a flag says so. That saves seconds of CPU time at each start.
-    public Program withoutWarmUp() {
+    private Program withoutWarmUp() {
         return name.startsWith("etcd") ? this : withEnvironment(Map.of("ETCD_WARM_UP", "false"));
     }
 

@@ -8,6 +8,7 @@ import dev.cetera.lab.stats.RatioPlot;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -30,11 +31,13 @@ import picocli.CommandLine.Spec;
         name = "compare",
         sortOptions = false,
         usageHelpWidth = 110,
-        description =
-                "Measures a steady load, startup, cold and warm requests, TLS, Kubernetes and the command line, with load from"
-                        + " etcd's Go client. Prints medians and ranges as a Markdown table.",
+        description = "Measures a steady load, startup, cold and warm requests, large requests, a delayed network, TLS,"
+                + " Kubernetes and the command line, with load from"
+                + " etcd's Go client. Prints medians and ranges as a Markdown table.",
         mixinStandardHelpOptions = true)
 public final class CompareCommand implements Callable<Integer> {
+    private static final Duration ROUND_TRIP = Duration.ofMillis(20);
+
     @Spec
     private @Nullable CommandSpec spec;
 
@@ -110,8 +113,9 @@ public final class CompareCommand implements Callable<Integer> {
             double startSeconds = (System.nanoTime() - startNanos) / 1e9;
             suite.measurement.measure(new Run(program, cluster, startSeconds, scale, results));
         };
-        switch (suite.security) {
+        switch (suite.links) {
             case PLAINTEXT -> serverOptions.withNewCluster(suite.members, measurement);
+            case DELAYED -> serverOptions.withNewDelayedCluster(suite.members, ROUND_TRIP, measurement);
             case MUTUAL_TLS -> serverOptions.withNewTlsCluster(suite.members, measurement);
         }
     }

@@ -36,7 +36,7 @@ final class GoLoad implements AutoCloseable {
         if (tls != null) {
             command.addAll(List.of("-ca=" + tls.caFile(), "-cert=" + tls.certificate(), "-key=" + tls.key()));
         }
-        cluster.members().stream().map(Member::endpoint).forEach(command::add);
+        cluster.members().stream().map(Member::advertisedEndpoint).forEach(command::add);
         process = new ProcessBuilder(command).redirectError(Redirect.INHERIT).start();
     }
 

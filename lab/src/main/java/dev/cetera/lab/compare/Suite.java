@@ -7,24 +7,28 @@ import java.util.Locale;
 
 /// A kind of cluster and the measurements that are taken on it.
 enum Suite {
-    STEADY("3 members", 3, Security.PLAINTEXT, SteadySuite::measure),
-    ONE("1 member", 1, Security.PLAINTEXT, KeyValueSuite::measureColdAndWarm),
-    THREE("3 members", 3, Security.PLAINTEXT, KeyValueSuite::measureColdAndWarm),
-    ONE_COLD("1 member", 1, Security.PLAINTEXT, KeyValueSuite::measureCold),
-    THREE_COLD("3 members", 3, Security.PLAINTEXT, KeyValueSuite::measureCold),
-    RESTARTS("3 members", 3, Security.PLAINTEXT, StartSuite::measureRestarts),
-    START_TLS("3 members, TLS", 3, Security.MUTUAL_TLS, StartSuite::timeUntilServing),
-    IDLE("1 member", 1, Security.PLAINTEXT, StartSuite::measureIdleMemory),
-    ONE_TLS("1 member, TLS", 1, Security.MUTUAL_TLS, KeyValueSuite::measureCold),
-    THREE_TLS("3 members, TLS", 3, Security.MUTUAL_TLS, KeyValueSuite::measureCold),
-    NODES("Kubernetes traffic, TLS", 1, Security.MUTUAL_TLS, NodesSuite::measure),
-    APISERVER("kube-apiserver, TLS", 1, Security.MUTUAL_TLS, ApiServerSuite::measure),
-    CLI("Command line", 1, Security.PLAINTEXT, CommandLineSuite::measure),
-    CLI_TLS("Command line, TLS", 1, Security.MUTUAL_TLS, CommandLineSuite::measure);
+    STEADY("3 members", 3, Links.PLAINTEXT, SteadySuite::measure),
+    ONE("1 member", 1, Links.PLAINTEXT, KeyValueSuite::measureColdAndWarm),
+    THREE("3 members", 3, Links.PLAINTEXT, KeyValueSuite::measureColdAndWarm),
+    ONE_COLD("1 member", 1, Links.PLAINTEXT, KeyValueSuite::measureCold),
+    THREE_COLD("3 members", 3, Links.PLAINTEXT, KeyValueSuite::measureCold),
+    WORK("1 member", 1, Links.PLAINTEXT, WorkSuite::measureLocal),
+    DELAYED("3 members, 20 ms apart", 3, Links.DELAYED, WorkSuite::measureRemote),
+    RESTARTS("3 members", 3, Links.PLAINTEXT, StartSuite::measureRestarts),
+    START_TLS("3 members, TLS", 3, Links.MUTUAL_TLS, StartSuite::timeUntilServing),
+    IDLE("1 member", 1, Links.PLAINTEXT, StartSuite::measureIdleMemory),
+    ONE_TLS("1 member, TLS", 1, Links.MUTUAL_TLS, KeyValueSuite::measureCold),
+    THREE_TLS("3 members, TLS", 3, Links.MUTUAL_TLS, KeyValueSuite::measureCold),
+    NODES("Kubernetes traffic, TLS", 1, Links.MUTUAL_TLS, NodesSuite::measure),
+    APISERVER("kube-apiserver, TLS", 1, Links.MUTUAL_TLS, ApiServerSuite::measure),
+    CLI("Command line", 1, Links.PLAINTEXT, CommandLineSuite::measure),
+    CLI_TLS("Command line, TLS", 1, Links.MUTUAL_TLS, CommandLineSuite::measure);
 
-    enum Security {
+    enum Links {
         PLAINTEXT,
-        MUTUAL_TLS
+        MUTUAL_TLS,
+        /// Plaintext, with a round trip of 20 ms between any two members, and to clients.
+        DELAYED
     }
 
     interface Measurement {
@@ -33,15 +37,15 @@ enum Suite {
 
     final String title;
     final int members;
-    final Security security;
+    final Links links;
 
     @SuppressWarnings("ImmutableEnumChecker") // references to static methods
     final Measurement measurement;
 
-    Suite(String title, int members, Security security, Measurement measurement) {
+    Suite(String title, int members, Links links, Measurement measurement) {
         this.title = title;
         this.members = members;
-        this.security = security;
+        this.links = links;
         this.measurement = measurement;
     }
 

@@ -16,8 +16,11 @@ import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.apply.ApplyResult;
 import dev.cetera.apply.DeferredResponse;
 import dev.cetera.apply.RangeRequests;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Counter;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.RangeBatch;
+import dev.cetera.node.Availability;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.node.RawRangeResponse;
@@ -56,6 +59,9 @@ final class FakeMember implements InvocationHandler {
         }
         if (method.getReturnType() == Node.class) {
             return proxy; // the same node for every caller
+        }
+        if (method.getReturnType() == Availability.class) {
+            return new Availability(TimeSource.system(), 0, Runnable::run, new Counter());
         }
         if (method.getName().equals("isAuthEnabled")) {
             return false;

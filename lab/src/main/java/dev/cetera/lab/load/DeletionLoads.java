@@ -153,7 +153,7 @@ final class DeletionLoads {
     }
 
     /// Returns false if the server's request timeout ended the step. A large deletion outlasts it, and is applied.
-    private static boolean finishesInTime(Stopwatch.Step step) throws IOException, InterruptedException {
+    static boolean finishesInTime(Stopwatch.Step step) throws IOException, InterruptedException {
         try {
             step.run();
             return true;

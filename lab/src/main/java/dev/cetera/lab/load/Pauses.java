@@ -39,6 +39,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /// The `bin/lab pauses` command, which measures the latency of a light load while the server runs expensive operations.
@@ -118,6 +119,9 @@ public final class Pauses implements Callable<Integer> {
             description = "Number of clients that send one byte per second (default: ${DEFAULT-VALUE}).")
     private int slowClients = 500;
 
+    @Mixin
+    private MixOptions mixOptions = new MixOptions();
+
     private final Progress progress = Progress.onStandardError();
 
     public Pauses() {
@@ -145,13 +149,20 @@ public final class Pauses implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        var commandLine = Objects.requireNonNull(spec).commandLine();
+        var out = commandLine.getOut();
+        if (!mixOptions.areValid()) {
+            throw new ParameterException(commandLine, "expected sizes of at least 1, and --soak only with --mix");
+        }
+        if (!mixOptions.loads.isEmpty()) {
+            return new Mix(mixOptions, serverOptions, minSeconds, warmUpSeconds, out).run() ? 0 : 1;
+        }
         var figures =
                 new Figures(serverOptions.programs().stream().map(Program::name).toList());
         for (Program program : serverOptions.programs()) {
             serverOptions.withNewCluster(
                     follower ? 3 : 1, cluster -> measure(program, cluster).forEach(line -> add(figures, line)));
         }
-        var out = Objects.requireNonNull(spec).commandLine().getOut();
         out.print(figures.table());
         out.flush();
         return 0;

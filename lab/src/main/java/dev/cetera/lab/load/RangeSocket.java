@@ -59,6 +59,11 @@ final class RangeSocket implements AutoCloseable {
         flush();
     }
 
+    /// Keeps this side's kernel from accepting much of a response that is not read.
+    void limitReceiveBuffer() throws IOException {
+        socket.setReceiveBufferSize(16 << 10);
+    }
+
     void send(RangeRequest request) throws IOException {
         var headers = new ByteArrayOutputStream();
         for (int i = 0; i < REQUEST_HEADERS.length; i++) {

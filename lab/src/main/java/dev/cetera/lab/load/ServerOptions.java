@@ -4,9 +4,12 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Directories;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.proxy.Conditions;
+import dev.cetera.lab.proxy.Network;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -80,7 +83,7 @@ public final class ServerOptions {
         return programs;
     }
 
-    Path dir() {
+    public Path dir() {
         return dir;
     }
 
@@ -98,6 +101,24 @@ public final class ServerOptions {
     public void withNewTlsCluster(int members, ClusterAction action) throws IOException, InterruptedException {
         Path root = Files.createTempDirectory(dir, "cetera-lab-");
         try (Cluster cluster = Cluster.withTls(ClusterTls.generateRsa(root), root, members, QUOTA_FLAG)) {
+            action.run(cluster);
+        } finally {
+            Directories.delete(root);
+        }
+    }
+
+    /// Like [#withNewCluster], with a delay on all links to the members' advertised URLs.
+    public void withNewDelayedCluster(int members, Duration roundTrip, ClusterAction action)
+            throws IOException, InterruptedException {
+        Path root = Files.createTempDirectory(dir, "cetera-lab-");
+        try (var network = new Network();
+                Cluster cluster = Cluster.withProxies(network, root, members, List.of(QUOTA_FLAG))) {
+            var delayed = Conditions.HEALTHY.withDelay(roundTrip.toNanos() / 2, 0);
+            for (var member : cluster.members()) {
+                // No member ID is registered, so every peer counts as unknown.
+                network.setBetween(Network.UNKNOWN, member.name(), delayed);
+                network.setBetween(Cluster.CLIENTS, member.name(), delayed);
+            }
             action.run(cluster);
         } finally {
             Directories.delete(root);

@@ -8,6 +8,7 @@ import dev.cetera.disk.FakeDisk;
 import dev.cetera.lab.check.ReplicaConsistency;
 import dev.cetera.mvcc.History;
 import dev.cetera.mvcc.RangeQuery;
+import dev.cetera.mvcc.ReadPin;
 import dev.cetera.node.StartException;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.snapshot.BackendSnapshotSource;
@@ -182,7 +183,9 @@ final class BackendFlip {
 
     /// Returns the contents of the image that the member would send.
     private static Object snapshotContents(StateMachine machine) throws IOException {
-        var source = new BackendSnapshotSource(machine.backend().snapshot(), _ -> {}, _ -> {});
+        var snapshot = machine.backend().snapshot();
+        var source = new BackendSnapshotSource(
+                snapshot, machine.store().pins().pin(ReadPin.Kind.DOWNLOAD, snapshot), _ -> {}, _ -> {});
         var image = ByteBuffer.allocate(Math.toIntExact(source.size()));
         try {
             while (image.hasRemaining()) {

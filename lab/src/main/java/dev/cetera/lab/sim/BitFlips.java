@@ -14,7 +14,7 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /// Injects silent bit flips on a disk. Confined to the simulation thread.
-final class BitFlips {
+public final class BitFlips {
     /// The effect of a bit flip.
     enum Outcome {
         /// The member refused to start and named the corrupt file.

@@ -61,6 +61,9 @@ public final class ClusterSimulation {
     /// One in this many clusters that support learners gets one before the faults.
     private static final int LEARNER_ONE_IN = 3;
 
+    /// In one in this many clusters, every second member lacks the failover extensions, as etcd does.
+    private static final int MIXED_FAILOVER_ONE_IN = 7;
+
     private static final List<String> LEASE_GATES = List.of(
             "LeaseCheckpoint=false", "LeaseCheckpoint=true", "LeaseCheckpoint=true,LeaseCheckpointPersist=true");
 
@@ -87,6 +90,7 @@ public final class ClusterSimulation {
     private final SimEndpoints simEndpoints;
     private final Workload workload;
     private final ReadProbes readProbes;
+    private final SlowReaders slowReaders;
     private final WatchAuthProbes watchAuthProbes;
     private final FaultSchedule faultSchedule;
     private final FinalChecks finalChecks;
@@ -125,6 +129,7 @@ public final class ClusterSimulation {
         this.simEndpoints = new SimEndpoints(eventQueue, trace, childRandom());
         this.workload = new Workload(new Clock(), simEndpoints, profile(childRandom()), childRandom());
         this.readProbes = new ReadProbes(eventQueue, trace, childRandom(), hosts);
+        this.slowReaders = new SlowReaders(eventQueue, new Random(~seed), hosts, referenceLog);
         this.watchAuthProbes = new WatchAuthProbes(
                 eventQueue,
                 childRandom(),
@@ -176,7 +181,7 @@ public final class ClusterSimulation {
     /// Runs one seed with an injected bug, to test that the checks detect it.
     ///
     /// @param reader receives the full trace
-    static Report run(long seed, int members, InjectedBug injectedBug, Trace.Reader reader) {
+    public static Report run(long seed, int members, InjectedBug injectedBug, Trace.Reader reader) {
         var simulation = new ClusterSimulation(seed, members, injectedBug, reader);
         try {
             return simulation.run();
@@ -210,6 +215,7 @@ public final class ClusterSimulation {
         }
         workload.start();
         readProbes.start();
+        slowReaders.start();
         watchAuthProbes.start();
         if (random.nextBoolean()) {
             eventQueue.runUntil(eventQueue.now() + 5 * EventQueue.SECOND);
@@ -237,6 +243,7 @@ public final class ClusterSimulation {
         eventQueue.runUntil(end);
         trace.add("the faults end");
         faultSchedule.stop();
+        slowReaders.stop();
         releasePlan.finish(finalChecks);
         // The quiescent scenarios take time too, so a run has either them or the calm phase.
         int finalPhase = random.nextInt(FAULT_FREE_PHASE_ONE_IN);
@@ -253,6 +260,7 @@ public final class ClusterSimulation {
         finalChecks.checkAll();
         if (finalPhase == 2) {
             new LockScenario(finalChecks, simEndpoints, referenceLog, eventQueue).run();
+            new SlowApplyScenario(finalChecks, network, eventQueue).run();
         }
         finalChecks.checkCorruptionIsDetected();
         readProbes.stop();
@@ -301,11 +309,13 @@ public final class ClusterSimulation {
         network.transferEvents().forEach((event, count) -> counts.add("transfers", event, count));
         counts.add("events", "crashes", crashes)
                 .add("events", "elections", invariants.elections())
+                .add("events", "early applies", invariants.earlyApplies())
                 .add("events", "snapshots", network.snapshotCount())
                 .add("events", "members changed", confChanges - initialMembers)
                 .add("events", "promotions", referenceLog.promotions())
                 .add("events", "lease checkpoints", referenceLog.checkpoints())
                 .add("events", "reads probed", readProbes.successCount())
+                .add("events", "slow lists", slowReaders.completedCount())
                 .add("events", "leases ended", referenceLog.leasesRevoked());
         counts.add(
                 "events",
@@ -390,7 +400,9 @@ public final class ClusterSimulation {
 
     /// Members differ in their gates, so that leaders meet checkpoints that they would not have proposed or stored.
     private String featureGates(String name) {
-        return LEASE_GATES.get(Math.floorMod(seed / Releases.ALL.size() + name.hashCode(), LEASE_GATES.size()));
+        boolean lacksFailover = Math.floorMod(seed, MIXED_FAILOVER_ONE_IN) == 3 && name.hashCode() % 2 == 0;
+        return "FastFailover=" + !lacksFailover + ","
+                + LEASE_GATES.get(Math.floorMod(seed / Releases.ALL.size() + name.hashCode(), LEASE_GATES.size()));
     }
 
     /// Starts a host after a delay. One that is not an initial member is configured to join the current membership.
@@ -468,6 +480,11 @@ public final class ClusterSimulation {
                 crashes++;
                 startLater(host);
             }
+        }
+
+        @Override
+        public void onKilled(Host host) {
+            network.onProcessEnded(host, hosts);
         }
 
         @Override

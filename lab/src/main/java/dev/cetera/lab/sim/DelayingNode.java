@@ -2,6 +2,7 @@ package dev.cetera.lab.sim;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.node.CallOrigin;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.node.Node;
@@ -34,7 +35,9 @@ final class DelayingNode implements InvocationHandler {
     @SuppressWarnings("unchecked") // the method signature fixes the callback's type
     public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
         if (arguments != null && arguments[0] instanceof Caller caller) {
-            return of(node.asCaller(caller), executors);
+            return of(
+                    node.asCaller(caller, arguments.length > 1 ? (CallOrigin) arguments[1] : CallOrigin.NONE),
+                    executors);
         }
         if (arguments != null && arguments[0] instanceof RangeRequest range) {
             node.range(range, delayed((Callback<RawRangeResponse>) arguments[1]));

@@ -5,14 +5,14 @@ import java.util.PriorityQueue;
 
 /// The simulation's global time and its scheduled events. Simultaneous events run in the order in which they were
 /// scheduled, so runs are deterministic. Confined to the simulation thread.
-final class EventQueue {
-    static final long MICROSECOND = 1_000;
-    static final long MILLISECOND = 1_000_000;
-    static final long SECOND = 1_000_000_000;
+public final class EventQueue {
+    public static final long MICROSECOND = 1_000;
+    public static final long MILLISECOND = 1_000_000;
+    public static final long SECOND = 1_000_000_000;
 
     /// A scheduled action, which may fail the simulation.
     @FunctionalInterface
-    interface Action {
+    public interface Action {
         void run() throws Exception;
     }
 
@@ -24,11 +24,11 @@ final class EventQueue {
     private long nextSequence;
 
     /// Returns the nanoseconds since the simulation began.
-    long now() {
+    public long now() {
         return now;
     }
 
-    void schedule(long delayNanos, Action action) {
+    public void schedule(long delayNanos, Action action) {
         scheduleAt(now + delayNanos, action);
     }
 
@@ -38,7 +38,7 @@ final class EventQueue {
     }
 
     /// Runs all events up to `nanos` and advances the clock to it.
-    void runUntil(long nanos) throws Exception {
+    public void runUntil(long nanos) throws Exception {
         for (var next = events.peek(); next != null && next.nanos() <= nanos; next = events.peek()) {
             step();
         }

@@ -16,6 +16,8 @@ import java.util.Random;
 final class FaultSchedule {
     enum Kind {
         POWER_LOSS,
+        /// All members lose power at once, while one applies entries ahead of its stalled disk.
+        POWER_LOSS_ON_ALL,
         KILL,
         CRASH_IN_WRITE,
         DISK_ERROR,
@@ -44,6 +46,10 @@ final class FaultSchedule {
         STALE_LEADER,
         PARTITION,
         ONE_WAY_PARTITION,
+        /// The link between the leader and one member is cut, and may flap.
+        CUT_LINK,
+        /// Some members wrongly conclude that the leader's process is gone.
+        FALSE_SUSPICION,
         LOSSY_NETWORK,
         SLOW_LINK,
         RECONNECT,
@@ -268,6 +274,15 @@ final class FaultSchedule {
         switch (kind) {
             case POWER_LOSS -> host.losePower();
             case KILL -> host.kill();
+            case POWER_LOSS_ON_ALL -> {
+                host.scheduler.stallDisk(EventQueue.SECOND);
+                unlessStopped(
+                        randomDuration(1_000),
+                        () -> runningHosts.stream().filter(Host::isUp).forEach(Host::losePower));
+            }
+            case CUT_LINK -> runningHosts.stream().filter(Host::isLeader).forEach(leader -> cutLink(leader, host));
+            case FALSE_SUSPICION ->
+                runningHosts.stream().filter(Host::isLeader).forEach(leader -> suspect(leader, runningHosts));
             case CRASH_IN_WRITE -> host.faults.armDiskFault(Fault.CRASH, 1 + random.nextInt(60));
             case DISK_ERROR -> host.faults.armDiskFault(Fault.IO_ERROR, 1 + random.nextInt(60));
             case SHORT_WRITE -> host.faults.armDiskFault(Fault.SHORT_WRITE, 1 + random.nextInt(60));
@@ -360,6 +375,29 @@ final class FaultSchedule {
             if (other != host) {
                 network.cut(host, other);
                 network.cut(other, host);
+            }
+        }
+    }
+
+    private void cutLink(Host first, Host second) {
+        trace.add(first.name, "loses its link to", second.name);
+        network.cut(first, second);
+        network.cut(second, first);
+        long nanos = randomDuration(3_000);
+        unlessStopped(nanos, () -> {
+            network.reconnect(first, second);
+            network.reconnect(second, first);
+        });
+        if (random.nextBoolean()) {
+            unlessStopped(nanos + randomDuration(1_000), () -> cutLink(first, second));
+        }
+    }
+
+    private void suspect(Host leader, List<Host> runningHosts) {
+        for (var host : runningHosts) {
+            if (host != leader && random.nextInt(4) != 0) {
+                trace.add(host.name, "cannot connect to", leader.name);
+                network.refuseConnections(leader, host);
             }
         }
     }

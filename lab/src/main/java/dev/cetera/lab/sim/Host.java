@@ -12,7 +12,7 @@ import dev.cetera.node.engine.MemberState;
 import dev.cetera.node.engine.Timers;
 import dev.cetera.node.join.Joiner;
 import dev.cetera.node.request.LocalNode;
-import dev.cetera.node.runtime.CorruptionCheck;
+import dev.cetera.node.runtime.LocalHasher;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.PeerClient;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A simulated machine that starts and stops one member on its own disk and clock. [HostScheduler] runs the member's
 /// loops, and [HostFaults] injects its disk faults. Confined to the simulation thread.
-final class Host implements SimChannel.Target {
+public final class Host implements SimChannel.Target {
     /// A member's loops: the stages of its [Engine] and the watch dispatcher.
     enum Stage {
         RAFT,
@@ -47,13 +47,13 @@ final class Host implements SimChannel.Target {
         WATCH
     }
 
-    static final Path DATA = Path.of("/data");
-    static final Path WAL_DIR = DATA.resolve("member/wal");
-    static final Path SNAPSHOTS = DATA.resolve("member/snap");
-    static final Path BACKEND = SNAPSHOTS.resolve("db");
+    public static final Path DATA = Path.of("/data");
+    public static final Path WAL_DIR = DATA.resolve("member/wal");
+    public static final Path SNAPSHOTS = DATA.resolve("member/snap");
+    public static final Path BACKEND = SNAPSHOTS.resolve("db");
     static final Path INDEX = DATA.resolve("member/index");
-    static final int TICK_MILLIS = 100;
-    static final int ELECTION_TICKS = 10;
+    public static final int TICK_MILLIS = 100;
+    public static final int ELECTION_TICKS = 10;
 
     private static final long TICK_INTERVAL = TICK_MILLIS * EventQueue.MILLISECOND;
     private static final long COMMIT_INTERVAL = 100 * EventQueue.MILLISECOND;
@@ -64,10 +64,10 @@ final class Host implements SimChannel.Target {
     private static final long SWEEP_INTERVAL = 500 * EventQueue.MILLISECOND;
     private static final long PURGE_INTERVAL = 3 * EventQueue.SECOND;
 
-    static final int WAL_SEGMENT_BYTES = 6_000;
+    public static final int WAL_SEGMENT_BYTES = 6_000;
 
     /// What a host needs from the surrounding simulation.
-    interface Environment {
+    public interface Environment {
         RaftTransport transport(Host host);
 
         PeerClient peerClient(Host host);
@@ -85,6 +85,9 @@ final class Host implements SimChannel.Target {
         /// Called when the member has stopped.
         void onStopped(Host host);
 
+        /// Called when the process has ended on a machine that still runs, and so refuses connections.
+        default void onKilled(Host host) {}
+
         /// Called when the member has detected disk corruption and will never start again.
         void onLost(Host host);
 
@@ -100,10 +103,10 @@ final class Host implements SimChannel.Target {
         AssertionError violation(String message);
     }
 
-    final String name;
-    final MemberClock clock;
-    final HostScheduler scheduler;
-    final HostFaults faults;
+    public final String name;
+    public final MemberClock clock;
+    public final HostScheduler scheduler;
+    public final HostFaults faults;
     private final Environment environment;
     private final EventQueue eventQueue;
     private final Trace trace;
@@ -133,6 +136,7 @@ final class Host implements SimChannel.Target {
 
     private boolean permanentlyStopped;
     private boolean published;
+    private boolean supportsFailover;
 
     private long memberId;
     private long clusterId;
@@ -146,7 +150,7 @@ final class Host implements SimChannel.Target {
     /// Whether the member reports a wrong hash to its peers.
     private boolean reportsWrongHash;
 
-    Host(
+    public Host(
             String name,
             Function<String, MemberConfig> config,
             MemberClock clock,
@@ -183,7 +187,7 @@ final class Host implements SimChannel.Target {
         return "http://" + name + ":2480";
     }
 
-    static String peerUrl(String name) {
+    public static String peerUrl(String name) {
         return "http://" + name + ":2380";
     }
 
@@ -199,40 +203,43 @@ final class Host implements SimChannel.Target {
         return "http://" + name + ":" + (10_000 + incarnationCount);
     }
 
-    boolean isUp() {
+    public boolean isUp() {
         return engine != null;
     }
 
     /// Returns whether the member has stopped for good, after its removal or disk corruption.
-    boolean isPermanentlyStopped() {
+    public boolean isPermanentlyStopped() {
         return permanentlyStopped;
     }
 
     /// Returns the member ID as of the last successful start, or 0 before that.
-    long memberId() {
+    public long memberId() {
         return memberId;
     }
 
     /// Returns the cluster ID as of the last successful start, or 0 before that.
-    long clusterId() {
+    public long clusterId() {
         return clusterId;
     }
 
     /// Returns whether the process runs, either as a member or while it waits to join.
-    boolean isRunning() {
+    public boolean isRunning() {
         return engine != null || joiner != null;
     }
 
-    @Nullable
-    Joiner joiner() {
+    public @Nullable Joiner joiner() {
         return joiner;
+    }
+
+    boolean supportsFailover() {
+        return supportsFailover;
     }
 
     boolean isPublished() {
         return published;
     }
 
-    boolean isLeader() {
+    public boolean isLeader() {
         return engine != null && engine.state().status().role() == Role.LEADER;
     }
 
@@ -240,11 +247,11 @@ final class Host implements SimChannel.Target {
         return hasLed;
     }
 
-    MemberState state() {
+    public MemberState state() {
         return engine().state();
     }
 
-    Engine engine() {
+    public Engine engine() {
         return Objects.requireNonNull(engine);
     }
 
@@ -255,7 +262,7 @@ final class Host implements SimChannel.Target {
     }
 
     /// Returns the node that handles client requests.
-    LocalNode node() {
+    public LocalNode node() {
         return Objects.requireNonNull(simServices).localNode();
     }
 
@@ -277,11 +284,11 @@ final class Host implements SimChannel.Target {
         return Objects.requireNonNull(log);
     }
 
-    IndexChecks indexChecks() {
+    public IndexChecks indexChecks() {
         return indexChecks;
     }
 
-    FakeDisk disk() {
+    public FakeDisk disk() {
         return disk;
     }
 
@@ -299,12 +306,12 @@ final class Host implements SimChannel.Target {
         config = newConfig;
     }
 
-    MemberConfig config() {
+    public MemberConfig config() {
         return config.apply(clientUrl());
     }
 
     /// Starts a process that waits to join a cluster. It can be paused and stopped like a member.
-    void startJoining(Joiner newJoiner) {
+    public void startJoining(Joiner newJoiner) {
         incarnationCount++;
         scheduler.endPause();
         joiner = newJoiner;
@@ -314,14 +321,14 @@ final class Host implements SimChannel.Target {
     }
 
     /// Ends the wait; the member can then start.
-    void finishJoining() {
+    public void finishJoining() {
         joiner = null;
     }
 
     /// Starts the member, unless it is running or has stopped for good.
     ///
     /// @return false if the start failed, because of another disk fault or because the member could not join
-    boolean start() throws Exception {
+    public boolean start() throws Exception {
         if (engine != null || permanentlyStopped) {
             return true;
         }
@@ -374,6 +381,8 @@ final class Host implements SimChannel.Target {
         visibility.observe(opened.machine().store());
         faults.afterStart();
         engine = opened;
+        supportsFailover = opened.failover().isEnabled();
+        opened.failover().barrier().waitByRunning(() -> SimThread.atomically(() -> finishWalWrite(opened)));
         memberId = opened.state().memberId();
         clusterId = opened.state().clusterId();
         simServices = SimServices.of(opened, feed, simLimits, clock, scheduler.executors());
@@ -388,7 +397,7 @@ final class Host implements SimChannel.Target {
         }
         long checkNanos = config().clustering().checkIntervalNanos();
         if (checkNanos > 0) {
-            var check = CorruptionCheck.of(opened, simServices().blockingExecutor());
+            var check = LocalHasher.corruptionCheck(opened, simServices().blockingExecutor());
             scheduler.schedulePeriodic(checkNanos, _ -> check.periodicCheck());
             scheduler.schedulePeriodic(checkNanos, _ -> check.compactHashCheck());
         }
@@ -397,6 +406,16 @@ final class Host implements SimChannel.Target {
         }
         scheduler.wake();
         environment.onStep(this);
+        return true;
+    }
+
+    /// Lets the WAL catch up with a commit that waits for it, which on one thread has to happen at once.
+    private boolean finishWalWrite(Engine waiting) throws Exception {
+        if (waiting != engine || failing) {
+            throw new IOException(name + " has stopped: Input/output error");
+        }
+        boolean ranWal = waiting.runBatch(Engine.Stage.WAL);
+        ReferenceLog.check(waiting.runBatch(Engine.Stage.RAFT) || ranWal, () -> name + " waits for an idle WAL");
         return true;
     }
 
@@ -466,21 +485,22 @@ final class Host implements SimChannel.Target {
     }
 
     /// Stops the member and discards unsynced data.
-    void losePower() {
+    public void losePower() {
         trace.add(name, "loses power");
         disk = diskDecorator.apply(disk.crash());
         faults.applyCapacityLimit();
         clearProcessState();
     }
 
-    void kill() {
+    public void kill() {
         trace.add(name, "is killed");
         disk = diskDecorator.apply(disk.kill());
         clearProcessState();
+        environment.onKilled(this);
     }
 
     /// Stops the process and replaces its disk. The host can start again even if its member was removed.
-    void replaceDisk(FakeDisk newDisk) {
+    public void replaceDisk(FakeDisk newDisk) {
         disk = diskDecorator.apply(newDisk);
         faults.diskReplaced();
         permanentlyStopped = false;
@@ -567,7 +587,7 @@ final class Host implements SimChannel.Target {
     }
 
     /// Ends all faults.
-    void heal() {
+    public void heal() {
         faults.heal();
         scheduler.heal();
     }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Injects disk and memory faults into a [Host], and checks that its member stops only because of them. Confined to the
 /// simulation thread.
-final class HostFaults {
+public final class HostFaults {
     /// The time by which a killed member is running again.
     private static final long RESTART_WITHIN = 5 * EventQueue.SECOND;
 
@@ -72,7 +72,7 @@ final class HostFaults {
         return wasFull;
     }
 
-    void armDiskFault(Fault fault, int operations) {
+    public void armDiskFault(Fault fault, int operations) {
         trace.add(host.name, "has a disk that will fail:", fault.name());
         long faultOperation = host.disk().operations() + operations;
         faultAt = Math.min(faultAt, faultOperation);
@@ -89,7 +89,7 @@ final class HostFaults {
     }
 
     /// Leaves almost no free disk space for a while.
-    void fillDisk(long nanos) {
+    public void fillDisk(long nanos) {
         trace.add(host.name, "has a disk that is nearly full");
         capacity = host.disk().usedBytes() + (random.nextInt(3) << 12);
         host.disk().limitCapacity(capacity);
@@ -122,7 +122,7 @@ final class HostFaults {
     }
 
     /// Cuts the power and flips a bit in the WAL or a snapshot.
-    void flipBit() throws IOException {
+    public void flipBit() throws IOException {
         host.losePower();
         corruptFile = BitFlips.flipInWalOrSnapshot(host.disk(), random);
         if (corruptFile != null) {
@@ -233,7 +233,7 @@ final class HostFaults {
     }
 
     /// Handles a stop, which is legitimate only after a disk fault, a power loss or a rejected join.
-    void handleStop(Throwable error) {
+    public void handleStop(Throwable error) {
         trace.add(host.name, "stops:", String.valueOf(error.getMessage()));
         boolean joins = host.config().clustering().beginning() == Clustering.Beginning.JOIN;
         boolean expected = isInjected(error)

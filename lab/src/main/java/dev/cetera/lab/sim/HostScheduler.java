@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Decides when the loops, timers and background tasks of a [Host]'s member run, including the pauses and stalls that
 /// faults cause. Confined to the simulation thread.
-final class HostScheduler {
+public final class HostScheduler {
     private static final Stage[] STAGES = Stage.values();
 
     private final Host host;
@@ -60,17 +60,17 @@ final class HostScheduler {
         pausedUntil = 0;
     }
 
-    boolean isPaused() {
+    public boolean isPaused() {
         return eventQueue.now() < pausedUntil;
     }
 
     /// Returns the time until which a pause held back events, or 0 if there was no pause.
-    long awakeSince() {
+    public long awakeSince() {
         return deferredUntil;
     }
 
     /// Suspends the member for a while. The deferred events run when it resumes.
-    void pause(long nanos) {
+    public void pause(long nanos) {
         trace.add(host.name, "is paused");
         pausedUntil = eventQueue.now() + nanos;
         deferredUntil = Math.max(deferredUntil, pausedUntil);
@@ -146,7 +146,7 @@ final class HostScheduler {
     }
 
     /// Ends the member's background thread, if it has one.
-    void finishBackgroundWork() {
+    public void finishBackgroundWork() {
         if (simThread != null) {
             lockWaits += simThread.lockWaits();
             simThread.finish();

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Checks the files of one member's key index, across restarts. Once a checkpoint is committed, only injected
 /// damage or a received database may cause a rebuild. Confined to the simulation thread.
-final class IndexChecks {
+public final class IndexChecks {
     private static final IndexLimits UNCACHED_LIMITS = new IndexLimits(3, 1, 1, 0, 1, 1);
     private static final long SCRUB_STEP_BYTES = 8 << 10;
 
@@ -66,7 +66,7 @@ final class IndexChecks {
     }
 
     /// Allows a rebuild because of an injected fault.
-    void expectDamage() {
+    public void expectDamage() {
         damaged = true;
         checkpointed = false;
     }

@@ -2,7 +2,7 @@ package dev.cetera.lab.sim;
 
 /// Bugs that can be injected into a cluster to verify that the checks detect them. The product is not modified: its
 /// disk or network is altered to produce the bug's effect.
-enum InjectedBug {
+public enum InjectedBug {
     NONE,
 
     /// A vote is sent before it is durable: WAL syncs without new entries are skipped.

@@ -7,6 +7,7 @@ import dev.cetera.raft.Message;
 import dev.cetera.raft.Role;
 import dev.cetera.raftpb.MalformedException;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -47,6 +48,11 @@ final class Invariants implements LogView.Listener {
         long checkedIndex;
         long appliedIndex;
         long leaderTerm;
+
+        /// The backend's generation and consistent index at the last check.
+        long backendGeneration = -1;
+
+        long backendIndex;
 
         /// The time since which the member has been leader with this term and these voters.
         long leaderSince;
@@ -89,6 +95,8 @@ final class Invariants implements LogView.Listener {
     /// The index of the newest configuration change that a leader has sent.
     private long lastConfChangeIndex;
 
+    private int earlyApplies;
+
     /// Creates the checker.
     ///
     /// @param hosts a live view of all hosts
@@ -115,6 +123,10 @@ final class Invariants implements LogView.Listener {
 
     int elections() {
         return leaders.size();
+    }
+
+    int earlyApplies() {
+        return earlyApplies;
     }
 
     // Messages
@@ -191,6 +203,9 @@ final class Invariants implements LogView.Listener {
 
     /// Records that a member received a message.
     void onReceived(Message message) {
+        if (message instanceof Message.Health) {
+            return;
+        }
         lastReceived.computeIfAbsent(message.to(), _ -> new HashMap<>()).put(message.from(), eventQueue.now());
     }
 
@@ -312,6 +327,8 @@ final class Invariants implements LogView.Listener {
             checkVoters(host);
         }
         checkCommitted(host, prefix);
+        checkAppliedEarly(host, prefix);
+        checkBackendFollowsWal(host, prefix);
         ReferenceLog.check(!host.state().sawDifference(), () -> host + " finds a difference between healthy members");
         ReferenceLog.check(
                 Collections.disjoint(host.state().confState().voters(), referenceLog.learners()),
@@ -337,7 +354,9 @@ final class Invariants implements LogView.Listener {
 
     private void checkCommitted(Host host, CheckedPrefix prefix) throws IOException, MalformedException {
         var log = host.log();
-        long commitIndex = Math.max(log.hardState().commit(), host.state().appliedIndex());
+        long commitIndex = Math.max(
+                log.hardState().commit(),
+                hasAppliedEntryInWal(host) ? host.state().appliedIndex() : 0);
         for (long index = Math.max(prefix.checkedIndex, log.baseIndex()) + 1; index <= commitIndex; index++) {
             var entry = log.entry(index);
             if (entry == null) {
@@ -348,6 +367,54 @@ final class Invariants implements LogView.Listener {
             }
             prefix.checkedIndex = index;
         }
+    }
+
+    private static boolean hasAppliedEntryInWal(Host host) {
+        long applied = host.state().appliedIndex();
+        var entry = host.log().entry(applied);
+        return applied <= host.log().baseIndex()
+                || (entry != null && entry.term() == host.state().appliedTerm());
+    }
+
+    /// Checks the entries that a member has applied before its WAL has them. They come from the other members' WALs.
+    private void checkAppliedEarly(Host host, CheckedPrefix prefix) throws IOException, MalformedException {
+        if (hasAppliedEntryInWal(host) || host.state().appliedIndex() == prefix.appliedIndex) {
+            return;
+        }
+        earlyApplies++;
+        var entries = new ArrayDeque<Entry>();
+        long term = host.state().appliedTerm();
+        long checkedIndex = Math.max(prefix.appliedIndex, host.log().baseIndex());
+        for (long index = host.state().appliedIndex(); index > checkedIndex; index--) {
+            var recorded = entriesByPosition.get(new LogPosition(index, term));
+            if (recorded == null) {
+                throw ReferenceLog.violation(host + " has applied entry " + index + ", which is in no WAL");
+            }
+            entries.addFirst(recorded.entry());
+            term = recorded.previousTerm();
+        }
+        for (var entry : entries) {
+            ReferenceLog.check(
+                    entry.type() == EntryType.NORMAL || entry.equals(host.log().entry(entry.index())),
+                    () -> host + " has applied a configuration change ahead of its WAL: " + entry);
+            if (referenceLog.commit(host.name, entry)) {
+                checkQuorum(host, entry);
+            }
+        }
+    }
+
+    /// Checks that a member commits only entries to its backend that its WAL has. A received backend may have more.
+    private void checkBackendFollowsWal(Host host, CheckedPrefix prefix) {
+        var backend = host.engine().machine().backend();
+        long index = backend.committedIndex();
+        boolean hasCommitted = backend.generation() == prefix.backendGeneration && index != prefix.backendIndex;
+        prefix.backendGeneration = backend.generation();
+        prefix.backendIndex = index;
+        ReferenceLog.check(
+                !hasCommitted
+                        || index <= host.log().baseIndex()
+                        || referenceLog.entry(index).equals(host.log().entry(index)),
+                () -> host + " has entry " + index + " in its backend, ahead of its WAL");
     }
 
     /// Checks that a committed entry is in a majority of logs. Members that are down are assumed to have it, and a

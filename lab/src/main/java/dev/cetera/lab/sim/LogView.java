@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 /// start and begins with what the member recovers: the entries after the newest snapshot that were not overwritten.
 /// Earlier entries are ignored, because a member verifies only their checksums, which do not cover every byte. Confined
 /// to the simulation thread.
-final class LogView {
+public final class LogView {
     /// Notified of each record, in order. Of the entries present at startup, only the surviving ones are reported.
-    interface Listener {
+    public interface Listener {
         Listener NONE = new Listener() {
             @Override
             public void onAppended(Entry entry, long previousTerm) {}

@@ -4,9 +4,9 @@ import dev.cetera.loop.TimeSource;
 
 /// A member's clocks. The monotonic clock drifts at a constant rate; the wall clock can also jump. Confined to the
 /// simulation thread.
-final class MemberClock implements TimeSource {
+public final class MemberClock implements TimeSource {
     /// The rate of a clock without drift.
-    static final long NOMINAL_RATE = 1_000_000;
+    public static final long NOMINAL_RATE = 1_000_000;
 
     private static final long ORIGIN = 1_000 * EventQueue.SECOND;
     private static final long UNIX_ORIGIN = 1_700_000_000 * EventQueue.SECOND;
@@ -18,7 +18,7 @@ final class MemberClock implements TimeSource {
 
     private long wallOffsetNanos;
 
-    MemberClock(EventQueue eventQueue, long rate) {
+    public MemberClock(EventQueue eventQueue, long rate) {
         this.eventQueue = eventQueue;
         this.rate = rate;
     }

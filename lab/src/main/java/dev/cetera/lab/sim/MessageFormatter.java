@@ -39,7 +39,8 @@ record MessageFormatter(Message message) {
             case Message.InstallSnapshot install ->
                 "InstallSnapshot[term=" + install.term() + " "
                         + install.snapshot().meta() + "]";
-            case Message.Propose propose -> "Propose[" + propose.payloads().size() + "]";
+            case Message.Propose propose -> "Propose[" + propose.payloads().size() + " term=" + propose.term() + "]";
+            case Message.Health _ -> "Health[]";
             case Message.ReadIndex _ -> "ReadIndex[]";
             case Message.ReadIndexReply reply -> "ReadIndexReply[index=" + reply.index() + "]";
             case Message.TransferLeader transfer -> "TransferLeader[term=" + transfer.term() + "]";

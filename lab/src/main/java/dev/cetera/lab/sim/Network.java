@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The simulated network between hosts. It drops, delays, duplicates, splits and reorders messages, but never forges
 /// them. Confined to the simulation thread.
-final class Network {
+public final class Network {
     /// Observes each outgoing message, and may replace it to simulate an injected bug.
-    interface Tap {
+    public interface Tap {
         Message onSend(Host from, Message message);
 
         /// Returns forged replies that are delivered to the sender immediately.
@@ -78,7 +78,7 @@ final class Network {
 
     private final Map<String, Integer> transferEvents = new TreeMap<>();
 
-    Network(EventQueue eventQueue, Trace trace, Random random, Tap tap) {
+    public Network(EventQueue eventQueue, Trace trace, Random random, Tap tap) {
         this.eventQueue = eventQueue;
         this.trace = trace;
         this.random = random;
@@ -104,17 +104,16 @@ final class Network {
     }
 
     /// Gives a URL to a host, at once.
-    void assign(String url, Host host) {
+    public void assign(String url, Host host) {
         byUrl.put(url, host);
     }
 
     /// Makes a URL unreachable, at once.
-    void release(String url) {
+    public void release(String url) {
         byUrl.remove(url);
     }
 
-    @Nullable
-    Host hostAt(String url) {
+    public @Nullable Host hostAt(String url) {
         return byUrl.get(url);
     }
 
@@ -130,7 +129,7 @@ final class Network {
 
     // Faults
 
-    void cut(Host from, Host to) {
+    public void cut(Host from, Host to) {
         route(from, to).cut = true;
     }
 
@@ -139,7 +138,7 @@ final class Network {
         dropNewEntriesUntil.put(leader, eventQueue.now() + nanos);
     }
 
-    void reconnect(Host from, Host to) {
+    public void reconnect(Host from, Host to) {
         reconnect(route(from, to));
     }
 
@@ -154,14 +153,15 @@ final class Network {
         route(from, to).extraNanos = nanos;
     }
 
-    void setFaultRates(int lostPerThousand, int duplicatedPerThousand, int reorderedPerThousand, int splitPerThousand) {
+    public void setFaultRates(
+            int lostPerThousand, int duplicatedPerThousand, int reorderedPerThousand, int splitPerThousand) {
         dropRate = lostPerThousand;
         duplicateRate = duplicatedPerThousand;
         reorderRate = reorderedPerThousand;
         splitRate = splitPerThousand;
     }
 
-    void heal() {
+    public void heal() {
         setFaultRates(0, 0, 0, baseSplitRate);
         for (var route : routes.values()) {
             reconnect(route);
@@ -193,7 +193,7 @@ final class Network {
     }
 
     /// Like [#canCall], but `other` may also be waiting to join a cluster.
-    boolean canReach(Host source, Host other) {
+    public boolean canReach(Host source, Host other) {
         return other.isRunning()
                 && !other.scheduler.isPaused()
                 && !route(source, other).cut
@@ -209,10 +209,27 @@ final class Network {
         return nanos + route(from, to).extraNanos;
     }
 
+    /// Closes the connections of a process that has ended, after the messages that are in flight.
+    void onProcessEnded(Host ended, List<Host> hosts) {
+        hosts.stream()
+                .filter(peer -> peer.isUp() && !route(ended, peer).cut)
+                .forEach(peer -> refuseConnections(ended, peer));
+    }
+
+    /// Makes `observer` see that `peer` refuses connections, which a firewall can cause while the peer runs.
+    void refuseConnections(Host peer, Host observer) {
+        long id = peer.memberId();
+        long delay = Math.max(0, route(peer, observer).lastArrival - eventQueue.now()) + delay(peer, observer);
+        observer.schedule(
+                observer.incarnation(),
+                delay,
+                () -> observer.engine().receiver().disconnected(id));
+    }
+
     // Messages
 
     /// Returns a new transport for a member. It knows only the peers that the member registers with it.
-    RaftTransport newTransport(Host sender) {
+    public RaftTransport newTransport(Host sender) {
         var transport = new SimTransport(sender, sender.incarnation());
         transports.put(sender, transport);
         return transport;
@@ -338,7 +355,8 @@ final class Network {
         }
 
         private static boolean isPlainHeartbeat(Message message) {
-            return (message instanceof Message.Heartbeat heartbeat && heartbeat.context().length == 0)
+            return message instanceof Message.Health
+                    || (message instanceof Message.Heartbeat heartbeat && heartbeat.context().length == 0)
                     || (message instanceof Message.HeartbeatReply reply && reply.context().length == 0);
         }
 
@@ -352,6 +370,9 @@ final class Network {
             }
             to.schedule(targetIncarnation, 0, () -> {
                 var receiver = to.engine();
+                ReferenceLog.check(
+                        !message.isExtension() || to.supportsFailover(),
+                        () -> to + " receives an extension that it has not announced");
                 if (receiver.state().membership().isRemoved(message.from())) {
                     reportRemoved();
                     return;
@@ -425,6 +446,12 @@ final class Network {
             return to == null || !canCall(sender, to) || to.memberId() != member
                     ? OptionalLong.empty()
                     : OptionalLong.of(sender.clock.nanosAt(route(sender, to).openSince));
+        }
+
+        @Override
+        public boolean supportsFailover(long member) {
+            var to = find(member);
+            return to != null && to.supportsFailover();
         }
 
         // Snapshots

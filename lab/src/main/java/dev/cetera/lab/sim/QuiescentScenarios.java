@@ -248,11 +248,14 @@ final class QuiescentScenarios {
         finalChecks.await(finalChecks::describeInstability);
     }
 
-    /// Drops all messages to a minority, whose campaigns must not depose the leader. The cluster stays idle until
-    /// the power failure that follows, which exposes writes deferred until the next request.
+    /// A minority suspects the leader and then receives no messages, which must not depose it. The cluster stays idle
+    /// until the power failure that follows, which exposes writes deferred until the next request.
     private void keepLeaderWithoutMinority() throws Exception {
         var leader = leader();
         long term = leader.state().status().term();
+        var others = membersExcept(leader);
+        others.subList(0, others.size() / 2).forEach(other -> network.refuseConnections(leader, other));
+        eventQueue.runUntil(eventQueue.now() + REQUEST_LATENCY);
         isolateMinority(membersExcept(leader));
         eventQueue.runUntil(eventQueue.now() + IDLE_PERIOD);
         finalChecks.await(() -> transferPending ? "a failed MoveLeader gets no response" : null);

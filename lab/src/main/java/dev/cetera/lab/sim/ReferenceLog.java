@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 /// The log that all members must agree on, with the model's state after each entry and the result of each request. The
 /// first entry committed at an index is authoritative; a member that later has a different one violates a guarantee.
 /// Confined to the simulation thread.
-final class ReferenceLog {
+public final class ReferenceLog {
     /// The request that created a revision, and its result.
     record Change(InternalRaftRequest request, Outcome<? extends Message> outcome) {}
 
@@ -628,13 +628,13 @@ final class ReferenceLog {
                 .toList();
     }
 
-    static void check(boolean condition, java.util.function.Supplier<String> message) {
+    public static void check(boolean condition, java.util.function.Supplier<String> message) {
         if (!condition) {
             throw violation(message.get());
         }
     }
 
-    static AssertionError violation(String message) {
+    public static AssertionError violation(String message) {
         return new AssertionError(message);
     }
 }

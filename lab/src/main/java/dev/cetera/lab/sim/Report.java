@@ -8,18 +8,18 @@ import java.util.TreeMap;
 /// @param counts the counts by group and name
 /// @param traceHash the hash of the trace, equal for identical runs
 public record Report(Map<String, Map<String, Long>> counts, long traceHash) {
-    static final Report EMPTY = new Report(Map.of(), 0);
+    public static final Report EMPTY = new Report(Map.of(), 0);
 
     /// Collects the counts of one run. Confined to one thread.
-    static final class Counts {
+    public static final class Counts {
         private final Map<String, Map<String, Long>> counts = new TreeMap<>();
 
-        Counts add(String group, String name, long amount) {
+        public Counts add(String group, String name, long amount) {
             counts.computeIfAbsent(group, _ -> new TreeMap<>()).merge(name, amount, Long::sum);
             return this;
         }
 
-        Report report(long traceHash) {
+        public Report report(long traceHash) {
             return new Report(counts, traceHash);
         }
     }
@@ -36,7 +36,7 @@ public record Report(Map<String, Map<String, Long>> counts, long traceHash) {
                 .sum();
     }
 
-    Report plus(Report other) {
+    public Report plus(Report other) {
         var sum = new Counts();
         for (var report : new Report[] {this, other}) {
             report.counts.forEach((group, names) -> names.forEach((name, amount) -> sum.add(group, name, amount)));
@@ -45,7 +45,7 @@ public record Report(Map<String, Map<String, Long>> counts, long traceHash) {
     }
 
     /// Formats the counts as a table, with one or more lines per group.
-    String table() {
+    public String table() {
         var text = new StringBuilder();
         counts.forEach((group, names) -> {
             int column = 0;

@@ -1,5 +1,6 @@
 package dev.cetera.lab.sim;
 
+import dev.cetera.rpc.MetadataKeys;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -76,6 +77,10 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     @Override
     public void start(Listener<A> responseListener, Metadata headers) {
         listener = responseListener;
+        if (method.getType() == MethodDescriptor.MethodType.UNARY
+                && channel.random().nextBoolean()) {
+            headers.put(MetadataKeys.FAILOVER, "true");
+        }
         channel.onCallStarted(this);
         channel.eventQueue().schedule(wireDelay(), () -> connect(headers));
         lastArrivalAtServer = channel.eventQueue().now();

@@ -29,7 +29,7 @@ import java.util.Random;
 ///     three-level tree
 /// @param unreadBytes the unread event bytes at which a watch stream applies backpressure
 /// @param corruptionCheckNanos the interval between the leader's corruption checks; 0 disables them
-record SimLimits(
+public record SimLimits(
         long snapshotCount,
         LogLimits logLimits,
         boolean preVote,
@@ -42,11 +42,11 @@ record SimLimits(
         long corruptionCheckNanos) {
     /// A shrink policy for files of a few pages, so that they shrink repeatedly: one free page triggers it, a
     /// commit moves one page, and truncation takes several steps.
-    static final ShrinkPolicy SHRINK_POLICY = new ShrinkPolicy(4096, 0, 4096, 8 * 4096);
+    public static final ShrinkPolicy SHRINK_POLICY = new ShrinkPolicy(4096, 0, 4096, 8 * 4096);
 
     private static final int SMALL_PAGE = 1024;
 
-    static SimLimits random(Random random) {
+    public static SimLimits random(Random random) {
         return random(random, 1);
     }
 

@@ -10,6 +10,7 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.cluster.Member;
 import dev.cetera.node.Callback;
+import dev.cetera.node.ForwarderTerm;
 import dev.cetera.node.JoinCredentials;
 import dev.cetera.node.Progress;
 import dev.cetera.node.spi.PeerClient;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Sends one member's requests to its peers. Requests and responses cross the simulated network like raft messages, and
 /// can be lost in the same way. Confined to the simulation thread.
-final class SimPeerClient implements PeerClient {
+public final class SimPeerClient implements PeerClient {
     private static final long TIMEOUT = EventQueue.SECOND;
 
     private final Host sender;
@@ -29,11 +30,11 @@ final class SimPeerClient implements PeerClient {
     private final Network network;
     private final JoinCredentials credentials;
 
-    SimPeerClient(Host sender, Network network) {
+    public SimPeerClient(Host sender, Network network) {
         this(sender, network, JoinCredentials.NOT_NEEDED);
     }
 
-    SimPeerClient(Host sender, Network network, JoinCredentials credentials) {
+    public SimPeerClient(Host sender, Network network, JoinCredentials credentials) {
         this.credentials = credentials;
         this.sender = sender;
         this.incarnation = sender.incarnation();
@@ -127,11 +128,12 @@ final class SimPeerClient implements PeerClient {
     }
 
     @Override
-    public CompletableFuture<Long> renew(Member leader, long lease) {
+    public CompletableFuture<Long> renew(Member leader, long lease, ForwarderTerm forwarder) {
         return send(
                 leader.peerUrls().getFirst(),
-                (peer, response) ->
-                        peer.engine().tasks().renewAsPrimary(lease, callbackFor(response, response::complete)));
+                (peer, response) -> peer.engine()
+                        .tasks()
+                        .renewAsPrimary(lease, forwarder, callbackFor(response, response::complete)));
     }
 
     private static <T, R> Callback<T> callbackFor(CompletableFuture<R> response, Consumer<T> action) {

@@ -2,6 +2,7 @@ package dev.cetera.lab.sim;
 
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
+import java.util.concurrent.Callable;
 import java.util.concurrent.locks.AbstractOwnableSynchronizer;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -12,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 /// If the simulation thread blocks on a lock that the work holds, the work advances on its own until it releases the
 /// lock, as with two real threads. Only one of the two threads runs at a time, and which one does not depend on their
 /// speed.
-final class SimThread {
+public final class SimThread {
     /// The name of every worker thread.
-    static final String NAME = "strand";
+    public static final String NAME = "strand";
 
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
@@ -41,6 +42,9 @@ final class SimThread {
     private volatile @Nullable Throwable failure;
     private boolean started;
 
+    /// Whether the worker ignores yield points. Confined to the worker.
+    private boolean isAtomic;
+
     /// Whether the worker is running out of turn to release a lock. Confined to the worker.
     private boolean runningUnscheduled;
 
@@ -66,8 +70,21 @@ final class SimThread {
 
     /// Marks a yield point before a visible effect. A worker thread waits here for its turn; other threads continue.
     static void yieldPoint() {
-        if (Thread.currentThread() instanceof Worker worker) {
+        if (Thread.currentThread() instanceof Worker worker && !worker.simThread.isAtomic) {
             worker.simThread.pause();
+        }
+    }
+
+    /// Runs a step without yielding, as the simulation thread would.
+    static boolean atomically(Callable<Boolean> step) throws Exception {
+        if (!(Thread.currentThread() instanceof Worker worker)) {
+            return step.call();
+        }
+        worker.simThread.isAtomic = true;
+        try {
+            return step.call();
+        } finally {
+            worker.simThread.isAtomic = false;
         }
     }
 

@@ -122,7 +122,7 @@ public final class Simulation {
     }
 
     /// Runs one seed on disks that inject a bug, to test that the checks detect it.
-    static Report run(long seed, UnaryOperator<FakeDisk> diskDecorator) {
+    public static Report run(long seed, UnaryOperator<FakeDisk> diskDecorator) {
         var simulation = new Simulation(seed, diskDecorator);
         try {
             return simulation.run();

@@ -15,7 +15,7 @@ public final class SimulationFailure extends AssertionError {
     /// @param lastLines the last lines of the trace
     /// @param disks each host's disk at the time of the failure
     /// @param traceHash the hash of the whole trace, which a replay reproduces
-    record Artifacts(String lastLines, History history, Map<String, FakeDisk> disks, long traceHash) {}
+    public record Artifacts(String lastLines, History history, Map<String, FakeDisk> disks, long traceHash) {}
 
     private final long seed;
     private final int members;
@@ -25,7 +25,8 @@ public final class SimulationFailure extends AssertionError {
     /// Creates a failure.
     ///
     /// @param rerun reruns the seed
-    SimulationFailure(long seed, int members, Consumer<Trace.Reader> rerun, Throwable cause, Artifacts artifacts) {
+    public SimulationFailure(
+            long seed, int members, Consumer<Trace.Reader> rerun, Throwable cause, Artifacts artifacts) {
         super(
                 "seed " + seed + ", " + members + " members: "
                         + (cause instanceof AssertionError ? cause.getMessage() : cause.toString())
@@ -45,14 +46,14 @@ public final class SimulationFailure extends AssertionError {
         return new SimulationFailure(seed, 1, _ -> rerun.run(), cause, artifacts);
     }
 
-    static String replayCommand(long seed, int members) {
+    public static String replayCommand(long seed, int members) {
         return "bin/lab sim --members " + members + " --seed " + seed + " --seeds 1";
     }
 
     /// Reruns the seed and returns whether it fails with the same trace hash.
     ///
     /// @param reader receives the full trace
-    boolean isReproducible(Trace.Reader reader) {
+    public boolean isReproducible(Trace.Reader reader) {
         try {
             rerun.accept(reader);
             return false;
@@ -69,7 +70,7 @@ public final class SimulationFailure extends AssertionError {
         return members;
     }
 
-    Artifacts artifacts() {
+    public Artifacts artifacts() {
         return artifacts;
     }
 }

@@ -5,10 +5,10 @@ import java.util.stream.Collectors;
 
 /// The event trace of a run. Its tail is shown on failure, and its hash shows whether two runs were identical. Confined
 /// to the simulation thread.
-final class Trace {
+public final class Trace {
     /// Receives each line as it is added.
     @FunctionalInterface
-    interface Reader {
+    public interface Reader {
         Reader NONE = _ -> {};
 
         /// Receives one line.
@@ -35,7 +35,7 @@ final class Trace {
     private final ArrayDeque<Line> lines = new ArrayDeque<>();
     private long hash;
 
-    Trace(EventQueue eventQueue, Reader reader) {
+    public Trace(EventQueue eventQueue, Reader reader) {
         this.eventQueue = eventQueue;
         this.reader = reader;
     }
@@ -43,7 +43,7 @@ final class Trace {
     /// Adds a line.
     ///
     /// @param parts immutable values with the same text and hash in every run; they are formatted only when shown
-    void add(Object... parts) {
+    public void add(Object... parts) {
         if (lines.size() == MAX_LINES) {
             lines.remove();
         }
@@ -66,12 +66,12 @@ final class Trace {
         hash ^= hash >>> 29;
     }
 
-    long hash() {
+    public long hash() {
         return hash;
     }
 
     /// Returns the most recent lines, oldest first.
-    String tail(int count) {
+    public String tail(int count) {
         return lines.stream()
                 .skip(Math.max(0, lines.size() - count))
                 .map(line -> line + "\n")

@@ -26,11 +26,7 @@
 /// (`QuiescentScenarios`), others with `LockScenario`. [InjectedBug] breaks a cluster deliberately to verify that the
 /// checks detect it.
 ///
-/// [AutopilotSimulation] runs members that bootstrap, join and replace each other while their disks are destroyed,
-/// an operator changes the cluster by hand, and another cluster reuses its addresses.
-///
-/// `Seeds` runs many simulations on all processors. A failing seed writes `SimEvidence` and prints how to replay it;
-/// `SeedWatchdog` detects seeds that do not terminate.
+/// The package `autopilot` builds another simulation from these parts, and `runner` is `bin/lab sim`.
 @NullMarked
 package dev.cetera.lab.sim;
 

@@ -100,6 +100,9 @@ final class ErrorClassifier {
             // The request was never sent.
             return new Outcome.Rejected(status.getCode(), "never sent: " + notConnected.getMessage());
         }
+        if (text.equals(Refusal.REDIRECTED) && !(request instanceof LeaseKeepAliveRequest)) {
+            return new Outcome.Rejected(status.getCode(), text);
+        }
         for (var refusal : NO_EFFECT.keySet()) {
             if (refusal.text().equals(text) && !mayStillTakeEffect(refusal, request)) {
                 return new Outcome.Rejected(status.getCode(), text);

@@ -36,7 +36,7 @@ class CampaignTest {
     void clusterKeepsAllGuaranteesUnderFaults(int members, int seconds, long seed) throws Exception {
         String report = Campaign.run(
                 new Settings(
-                        Program.underLoad(),
+                        Program.asShipped(),
                         members,
                         Duration.ZERO,
                         Duration.ofSeconds(seconds),

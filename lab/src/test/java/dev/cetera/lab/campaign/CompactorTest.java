@@ -14,8 +14,10 @@ import io.grpc.MethodDescriptor;
 import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class CompactorTest {
     /// Never responds.
     private static final Channel UNRESPONSIVE = new Channel() {

@@ -9,9 +9,11 @@ import dev.cetera.lab.history.Operation;
 import dev.cetera.lab.history.Outcome;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("release")
 class FailureArtifactsTest {
     private static final History SMALL = new History(List.of(call(1)), List.of(), true, 1);
     private static final History FULL = new History(List.of(call(1), call(2)), List.of(), true, 1);

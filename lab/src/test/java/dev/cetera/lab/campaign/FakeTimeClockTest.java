@@ -6,9 +6,11 @@ import dev.cetera.lab.cluster.Program;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("release")
 class FakeTimeClockTest {
     @TempDir
     private Path directory = Path.of("");

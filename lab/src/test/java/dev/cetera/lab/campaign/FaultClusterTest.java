@@ -11,9 +11,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("release")
 class FaultClusterTest {
     private static final Program EXITS_AT_ONCE = new Program("ends", List.of("false"), Map.of());
 

@@ -7,8 +7,10 @@ import dev.cetera.lab.workload.OutcomeCounts;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class ReportTest {
     private static final CampaignStats ONE_ROUND = new CampaignStats(
             1,

@@ -10,10 +10,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Rounds that fail with an [java.io.IOException], because the server binary does not exist.
+@Tag("release")
 class RoundTest {
     private static final long SEED = 7;
 

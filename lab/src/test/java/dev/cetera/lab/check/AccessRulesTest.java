@@ -33,9 +33,11 @@ import dev.cetera.lab.history.Operation;
 import dev.cetera.lab.history.Outcome;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// User u has role r, which may read and write the range from b to d. Auth is enabled.
+@Tag("release")
 class AccessRulesTest {
     private static final long STEP = 10;
 

@@ -12,8 +12,10 @@ import dev.cetera.lab.history.Operation;
 import dev.cetera.lab.history.Outcome;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class AvailabilityTest {
     /// Three calls, at steps 0, 2 and 4. The second gets no response.
     private final History history = new HistoryBuilder()

@@ -8,8 +8,10 @@ import dev.cetera.lab.history.History;
 import dev.cetera.lab.history.Operation;
 import dev.cetera.lab.history.Outcome;
 import java.util.ArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class HistoryShrinkerTest {
     /// One read in the middle misses its key.
     private static History historyWithStaleRead() {

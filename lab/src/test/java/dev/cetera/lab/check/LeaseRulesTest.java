@@ -21,8 +21,10 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.lab.history.Operation;
 import dev.cetera.lab.history.Outcome;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class LeaseRulesTest {
     private static final TimeTolerance STRICT = new TimeTolerance(0, SECOND, List.of());
 

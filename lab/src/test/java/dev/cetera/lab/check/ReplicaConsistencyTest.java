@@ -13,8 +13,10 @@ import dev.cetera.schema.Revision;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class ReplicaConsistencyTest {
     private static final Path FILE = Path.of("/db");
 

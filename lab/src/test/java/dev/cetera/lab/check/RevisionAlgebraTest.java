@@ -17,8 +17,10 @@ import dev.cetera.lab.history.History;
 import dev.cetera.lab.history.Watch;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class RevisionAlgebraTest {
     /// Key a with versions 1 and 2, then a read of it.
     private final HistoryBuilder historyBuilder = new HistoryBuilder()

@@ -33,8 +33,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class StrictSerializabilityTest {
     private static final int SEEDS = Integer.getInteger("cetera.seeds", 1_500);
 

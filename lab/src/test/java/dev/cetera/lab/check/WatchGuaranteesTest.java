@@ -23,8 +23,10 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class WatchGuaranteesTest {
     /// Revisions 2 to 4 are puts, 5 deletes both keys.
     private final HistoryBuilder historyBuilder = new HistoryBuilder()

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.cetera.client.Client;
-import dev.cetera.config.Config;
 import dev.cetera.embed.Cetera;
 import dev.cetera.embed.MemberBuilder;
 import dev.cetera.embed.MemberBuilder.Release;
@@ -28,12 +27,12 @@ class EmbeddedMemberTest {
 
     @Test
     void theExampleOfTheDocumentationWorksAndKeepsItsData() throws Exception {
-        var config = Config.ofFlags(
-                "--data-dir=" + scope.directory().resolve("app.etcd"),
-                "--listen-peer-urls=http://127.0.0.1:0",
-                "--listen-client-urls=http://127.0.0.1:0",
-                "--advertise-client-urls=http://127.0.0.1:0");
-        try (var member = Cetera.start(config, error -> System.err.println("the member has ended: " + error))) {
+        var builder = Cetera.builder()
+                .dataDir(scope.directory().resolve("app.etcd"))
+                .clientUrls(URI.create("http://127.0.0.1:0"))
+                .peerUrls(URI.create("http://127.0.0.1:0"))
+                .release(Release.LATEST);
+        try (var member = builder.start(cause -> System.err.println("member stopped: " + cause))) {
             member.awaitServing(30_000);
             int port = member.clientAddresses().getFirst().getPort();
             try (var client = Client.connect("http://127.0.0.1:" + port)) {
@@ -41,7 +40,7 @@ class EmbeddedMemberTest {
             }
         }
 
-        try (var restarted = Cetera.start(config, error -> System.err.println("the member has ended: " + error))) {
+        try (var restarted = builder.start(cause -> System.err.println("member stopped: " + cause))) {
             restarted.awaitServing(30_000);
             int port = restarted.clientAddresses().getFirst().getPort();
             try (var client = Client.connect("http://127.0.0.1:" + port)) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /// Checks that the suites produce figures. It does not judge them.
-@Tag("interop")
+@Tag("release")
 class CompareInteropTest {
     @Test
     void theGoClientTheApiServerAndTheCommandLineAreMeasured(@TempDir Path dir) {
@@ -25,6 +25,8 @@ class CompareInteropTest {
                         "idle",
                         "steady",
                         "one",
+                        "work",
+                        "delayed",
                         "nodes",
                         "apiserver",
                         "cli-tls",
@@ -34,7 +36,7 @@ class CompareInteropTest {
 
         assertThat(code).isZero();
         assertThat(out.toString().lines().skip(2))
-                .hasSize(25)
+                .hasSize(38)
                 .allMatch(row -> row.matches("\\| [^|]+ \\| [\\d,.]+ \\| - \\|"))
                 .anyMatch(row -> row.matches("\\| 1 member: warm gets per second \\| [1-9].*"));
     }

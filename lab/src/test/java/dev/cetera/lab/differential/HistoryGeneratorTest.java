@@ -15,8 +15,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class HistoryGeneratorTest {
     private static final List<Script> SCRIPTS = Release.ALL.stream()
             .flatMap(release -> LongStream.range(0, 20).mapToObj(seed -> HistoryGenerator.generate(release, seed)))

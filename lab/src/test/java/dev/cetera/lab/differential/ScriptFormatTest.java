@@ -13,10 +13,12 @@ import dev.cetera.testkit.Seeds;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("release")
 class ScriptFormatTest {
     @Test
     void parsesEachKindOfStep() {

@@ -3,8 +3,10 @@ package dev.cetera.lab.differential;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class ShrinkerTest {
     private static final Script LONG_SCRIPT = ScriptFormat.parse("""
             cluster 3.5 3 jwt small-quota

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Runs the real Jazzer. The runs are bounded by executions, so that a slow machine does not change their
 /// result.
-@Tag("interop")
+@Tag("release")
 final class JazzerRunTest {
     private static final Duration TIME_LIMIT = Duration.ofMinutes(5);
 

@@ -9,9 +9,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Runs the oracle and the replay against readers with planted bugs.
+@Tag("release")
 final class OracleTest {
     private static final int OVER_BUDGET = 16 << 20;
 

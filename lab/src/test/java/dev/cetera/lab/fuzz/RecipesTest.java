@@ -8,8 +8,10 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 final class RecipesTest {
     @Test
     void aRecipeMutatesItsSeedAndOtherInputsAreUnchanged() {

@@ -68,18 +68,18 @@ class AutopilotInteropTest {
         }
         cluster.eventually("the status names the recovery command", () -> {
             var status = ctl(survivor).run("cluster status");
-            return status.code() == 1 && status.out().contains("--force-new-cluster");
+            return status.code() == 1 && status.out().contains("cluster recover");
         });
         // Without a quorum, several of the doctor's requests wait for the whole timeout.
         assertThat(ctl(survivor).doctor("--command-timeout=5s").messages("autopilot"))
-                .anyMatch(message -> message.contains("--force-new-cluster"));
+                .anyMatch(message -> message.contains("cluster recover"));
         assertThat(ctl(survivor).run("cluster leave m1 --if-present").err()).contains("no quorum");
         survivor.kill();
         for (var member : cluster.membersExcept(survivor)) {
             wipe(member);
             launchUntilLogged(cluster, member, "waiting for a running member");
         }
-        launchUntilLogged(cluster, survivor, "--force-new-cluster");
+        launchUntilLogged(cluster, survivor, "cluster recover");
         survivor.kill();
         survivor.start(CETERA, "--force-new-cluster");
         awaitHealthyVoters(cluster, survivor, 3);

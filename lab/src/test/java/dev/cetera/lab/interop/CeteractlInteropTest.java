@@ -372,16 +372,19 @@ class CeteractlInteropTest {
                 .isEqualTo(keys);
     }
 
-    /// `/dev/full` simulates a full disk.
+    /// The disk is one page, in the command's own mount namespace.
     @Test
     void snapshotSaveOnAFullDiskLeavesNoPartialFile() throws Exception {
         var cli = startMember(Program.underTest());
-        var file = scope.directory().resolve("x.db");
-        var partFile = Files.createSymbolicLink(scope.directory().resolve("x.db.part"), Path.of("/dev/full"));
-        var result = cli.ceteractl(Line.of("snapshot save " + file));
+        var disk = Files.createDirectory(scope.directory().resolve("disk"));
+        var script = """
+                exec unshare --mount bash -c 'mount -t tmpfs -o size=4k none "$DISK" || exit
+                  "$@"; code=$?; echo "files: [$(ls -A "$DISK")]"; exit $code' - "$0" "$@"
+                """;
+        var result = runScript(cli, script, Map.of("DISK", disk.toString()), Line.of("snapshot save " + disk + "/x"));
         assertThat(result.code()).isEqualTo(5);
         assertThat(result.err()).endsWith("Error: No space left on device\n");
-        assertThat(partFile).doesNotExist();
+        assertThat(result.out()).endsWith("files: []\n");
     }
 
     /// Covers a long-running command too, because those use a different client.

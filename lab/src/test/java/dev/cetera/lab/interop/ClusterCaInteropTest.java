@@ -173,7 +173,7 @@ class ClusterCaInteropTest {
     }
 
     /// Returns flags that override the member's URLs with `toHttps`, followed by `extraFlags`.
-    private static String[] httpsFlags(Member member, String... extraFlags) {
+    static String[] httpsFlags(Member member, String... extraFlags) {
         var urls = Stream.of(
                 "--listen-client-urls=" + toHttps(member.endpoint()),
                 "--advertise-client-urls=" + toHttps(member.endpoint()),
@@ -182,7 +182,7 @@ class ClusterCaInteropTest {
         return Stream.concat(urls, Stream.of(extraFlags)).toArray(String[]::new);
     }
 
-    private static String endpoints(Member... members) {
+    static String endpoints(Member... members) {
         return Stream.of(members).map(member -> toHttps(member.endpoint())).collect(Collectors.joining(","));
     }
 
@@ -192,7 +192,7 @@ class ClusterCaInteropTest {
                 .withFlags(tlsFlags);
     }
 
-    private static void eventually(String description, Callable<Boolean> condition) {
+    static void eventually(String description, Callable<Boolean> condition) {
         Await.await(description, Cluster.WAIT_TIMEOUT, condition);
     }
 

@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.ca.ClusterCaFile;
+import dev.cetera.ca.IssuedFiles;
+import dev.cetera.ca.Port;
 import dev.cetera.config.Config;
 import dev.cetera.embed.Cetera;
 import dev.cetera.endpoint.TlsContexts;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Ports;
+import dev.cetera.testkit.Await;
 import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.CommonName;
 import java.io.IOException;
@@ -18,6 +21,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +70,10 @@ class ClusterCaMemberTest {
         root.runOk("user add root --no-password");
         root.runOk("auth enable");
         root.runOk("put key value");
-        assertThat(issue(caFile, "alice").run("get key").err()).contains("permission denied");
+        assertThat(issue(caFile, "alice").run("get key").err()).contains("\"alice\" is no user", "permission denied");
+        operator().runOk("user list");
+        CTL.runOk("ca issue " + caFile + " app --no-common-name --validity=365d --output-dir=" + path("app"));
+        assertThat(client("app", "app").run("get key").err()).contains("user name is empty");
         assertThat(client("member", "root").run("get key").err()).contains("user name is empty");
         try (var socket = connect(peer, peerPort)) {
             assertThat(CommonName.of((X509Certificate) socket.getSession().getPeerCertificates()[0]))
@@ -97,7 +106,11 @@ class ClusterCaMemberTest {
             // A response shows that the member has admitted the connection.
             openSocket.getOutputStream().write("GET /version HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(US_ASCII));
             assertThat(openSocket.getInputStream().read()).isEqualTo('H');
-            newClient.runOk("ca rotate --drop " + caFile);
+            assertThat(operator().runOk("cluster status"))
+                    .contains("client old still uses")
+                    .doesNotContain("client new");
+            assertThat(newClient.run("ca rotate --drop " + caFile).err()).contains("would lock out \"old\". ");
+            newClient.runOk("ca rotate --drop --force " + caFile);
 
             assertRefused(resumingContext, clientPort);
             assertRefused(context("new/ca.crt", "old/old"), clientPort);
@@ -196,6 +209,48 @@ class ClusterCaMemberTest {
                 });
         assertThat(caFile).hasContent(before);
         assertThat(path("out/alice.key")).hasContent(key);
+    }
+
+    @Test
+    void dropNeedsNoForceOnceTheClientsHaveReconnected() throws Exception {
+        start();
+        issue(caFile, "app").runOk("put key value");
+        operator().runOk("get key");
+        CTL.runOk("ca rotate " + caFile);
+        CTL.runOk("ca issue --force " + caFile + " app --output-dir=" + path("app"));
+        client("app", "app").runOk("put key value");
+        Await.await(
+                "the old connection has closed",
+                Cluster.WAIT_TIMEOUT,
+                () -> !operator().runOk("cluster status").contains("still uses"));
+        operator().runOk("ca rotate --drop " + caFile);
+    }
+
+    @Test
+    void expiringClientIsListedExportedAndReportedAsText() throws Exception {
+        start();
+        var ca = ClusterCaFile.read(caFile);
+        var now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+        var expiry = now.plus(Duration.ofDays(2));
+        IssuedFiles.inDirectory(path("app"), Port.CLIENT, "app")
+                .write(ca.trusted(Port.CLIENT), ca.issueClient("a\"p\np", now.minus(Duration.ofDays(300)), expiry));
+
+        assertThat(get(context("app/ca.crt", "app/app"), clientPort, "/metrics"))
+                .contains("cetera_client_certificate_expiry_timestamp_seconds{name=\"a\\\"p\\np\"}");
+        assertThat(operator().runOk("cluster certificates"))
+                .contains("a\"p.p", ca.activeId(), expiry.toString())
+                .doesNotContain("root", "incomplete");
+        assertThat(operator().doctor("").findingsOf("certificate-expiry"))
+                .singleElement()
+                .satisfies(finding -> assertThat(finding.remedy()).contains("ca issue"));
+    }
+
+    private Ceteractl operator() {
+        return CTL.withFlags(
+                "--endpoints=127.0.0.1:" + clientPort,
+                "--dial-timeout=20s",
+                "--command-timeout=20s",
+                "--cluster-ca=" + caFile);
     }
 
     private void start(String... extraFlags) throws Exception {

@@ -18,6 +18,7 @@ import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.SnapshotRequest;
 import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.disk.Disk;
 import dev.cetera.lab.cluster.Member;
@@ -77,6 +78,45 @@ class DataDirHandoverInteropTest {
         try (var rawConnection = new RawConnection(member)) {
             assertSameHash(rawConnection.hash(), ceteraHash);
             assertLeaseHoldsItsKey(rawConnection, lease);
+            rawConnection.putAll(100, i -> put("theirs/" + i, "by etcd " + i));
+        }
+    }
+
+    /// The commits reuse pages while a download is stalled. Both the download and the backend must stay valid.
+    @Test
+    void goEtcdTakesOverABackendWrittenBesideAStalledReader() throws Exception {
+        Member member = scope.closing(Member.create(scope.directory(), "solo"));
+        member.start(Program.underTest());
+        Path saved = scope.directory().resolve("saved.db");
+        HashKVResponse ceteraHash;
+        try (var rawConnection = new RawConnection(member);
+                var reader = new RawConnection(member);
+                var out = Files.newOutputStream(saved)) {
+            rawConnection.putAll(200, i -> put("big/" + i, "x".repeat(100_000)));
+            var download =
+                    MaintenanceGrpc.newBlockingStub(reader.channel()).snapshot(SnapshotRequest.getDefaultInstance());
+            download.next().getBlob().writeTo(out);
+            long sizeBefore = dbSize(rawConnection);
+            var kv = KVGrpc.newBlockingStub(rawConnection.channel());
+            for (int i = 0; i < 60; i++) {
+                var header = kv.put(put("big/199", i + "y".repeat(500_000))).getHeader();
+                var _ = kv.compact(physicalCompactionRequest(header.getRevision()));
+            }
+            assertThat(dbSize(rawConnection)).isLessThan(sizeBefore + 10_000_000);
+            while (download.hasNext()) {
+                download.next().getBlob().writeTo(out);
+            }
+            rawConnection.putAll(1, _ -> put("last", "v"));
+            ceteraHash = rawConnection.hash();
+        }
+        member.kill();
+        assertThat(new Etcdctl(member, scope.directory()).runOk("snapshot", "status", saved.toString(), "-w", "json"))
+                .contains("\"revision\":201");
+        assertGoBoltCanRead(member, ceteraHash.getHeader().getRevision(), 200);
+
+        member.start(Program.etcd());
+        try (var rawConnection = new RawConnection(member)) {
+            assertSameHash(rawConnection.hash(), ceteraHash);
             rawConnection.putAll(100, i -> put("theirs/" + i, "by etcd " + i));
         }
     }

@@ -80,7 +80,8 @@ class LargeRevisionInteropTest {
 
     @Test
     void largeDeleteAndRevokeGiveTheSameStateOnGoAndCetera() throws Exception {
-        var cluster = start(etcd, cetera);
+        // This raises the request timeout from 7 s, which etcd's own apply can exceed on a busy machine, to 25 s.
+        var cluster = start(etcd.withFlags("--election-timeout=10000"), cetera);
         var goConnection = cluster.connection(cluster.member(0));
         var ceteraMember = cluster.member(1);
         cluster.moveLeader(cluster.member(0));

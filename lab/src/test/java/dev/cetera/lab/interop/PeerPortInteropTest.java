@@ -165,8 +165,11 @@ class PeerPortInteropTest {
         softly.assertThat(response).isEqualTo(expected);
     }
 
+    /// Ignores the summaries of repeated lines, of which there is one a second.
     private void assertLoggedOnce(String text) throws IOException {
-        softly.assertThat(target.logFrom(logOffset).lines().filter(line -> line.contains(text)))
+        softly.assertThat(target.logFrom(logOffset)
+                        .lines()
+                        .filter(line -> line.contains(text) && !line.contains(" [merged ")))
                 .as("lines with \"" + text + "\"")
                 .hasSizeLessThanOrEqualTo(MAX_LOG_LINES);
     }

@@ -59,7 +59,8 @@ class RollingUpgradeInteropTest {
         return Stream.concat(
                 Stream.of(Upgrade.of(cetera, Program.etcd())),
                 Program.otherEtcdVersions().stream()
-                        .map(etcd -> Upgrade.of(etcd, cetera))
+                        // The guide's own upgrade runs with the options that users get.
+                        .map(etcd -> Upgrade.of(etcd, etcd.version().startsWith("3.2.") ? Program.asShipped() : cetera))
                         .filter(upgrade -> upgrade.oldClusterVersion().equals("3.2")
                                 || upgrade.oldClusterVersion().equals("3.3")));
     }

@@ -6,10 +6,12 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.TestScope;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// The only interoperability test that runs without `--interop`: `bin/cetera`, Debian's etcd and etcdctl together.
+@Tag("smoke")
 class SmokeTest {
     @RegisterExtension
     final TestScope scope = new TestScope();

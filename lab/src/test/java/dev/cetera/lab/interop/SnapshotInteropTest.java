@@ -29,6 +29,7 @@ class SnapshotInteropTest {
     /// More than the 5000 entries that etcd keeps behind its snapshot, and the steps between snapshots.
     private static final int MISSED_PUTS = 5600;
 
+    /// So low a count also stops a Cetera leader from sending the missed entries from its WAL.
     private static final String SNAPSHOT_COUNT_FLAG = "--snapshot-count=200";
 
     @RegisterExtension
@@ -54,6 +55,7 @@ class SnapshotInteropTest {
     void ceteraFollowerInstallsASnapshotFromACeteraLeader() throws Exception {
         Cluster cluster = startCluster(List.of(CETERA, CETERA, CETERA));
         assertCatchesUp(cluster, cluster.member(1), cluster.member(0));
+        assertThat(Files.readString(cluster.member(1).log())).contains("applied incoming snapshot at index");
     }
 
     private Cluster startCluster(List<Program> programs) throws Exception {
@@ -71,7 +73,8 @@ class SnapshotInteropTest {
         cluster.moveLeader(leader);
         rawConnection.putAll(100, i -> put("before/" + i, i, 0));
         lagging.kill();
-        rawConnection.putAll(MISSED_PUTS, i -> put("missed/" + i % 1000, i, i == 7 ? lease : 0));
+        rawConnection.putAll(1, i -> put("leased", i, lease));
+        rawConnection.putAll(MISSED_PUTS, i -> put("missed/" + i % 1000, i, 0));
         assertThat(cluster.leader()).isSameAs(leader);
 
         lagging.start(lagging.program());
@@ -79,11 +82,9 @@ class SnapshotInteropTest {
         cluster.moveLeader(lagging);
         RawConnection laggingConnection = cluster.connection(lagging);
         laggingConnection.putAll(100, i -> put("after/" + i, i, 0));
-        assertThat(laggingConnection
-                        .lease(CALL_TIMEOUT)
-                        .leaseTimeToLive(timeToLiveWithKeysRequest(lease))
-                        .getGrantedTTL())
-                .isEqualTo(3600);
+        var status = laggingConnection.lease(CALL_TIMEOUT).leaseTimeToLive(timeToLiveWithKeysRequest(lease));
+        assertThat(status.getGrantedTTL()).isEqualTo(3600);
+        assertThat(status.getKeysList()).containsExactly(ByteString.copyFromUtf8("leased"));
         StateDigest digest = cluster.awaitConvergence();
         lagging.kill();
         lagging.start(lagging.program());

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// `bin/lab bench` drives Cetera and etcd with the same load. The figures are not judged; that there are some is.
-@Tag("interop")
+@Tag("release")
 class BesideEtcdInteropTest {
     private static final List<String> WORKLOADS = List.of("put", "range-linearizable", "txn");
 

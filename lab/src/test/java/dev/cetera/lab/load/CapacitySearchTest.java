@@ -2,9 +2,11 @@ package dev.cetera.lab.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("release")
 class CapacitySearchTest {
     private static final long BOUND_BYTES = 1 << 30;
     private static final long IDLE_BYTES = 30 << 20;

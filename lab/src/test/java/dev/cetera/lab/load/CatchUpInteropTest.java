@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("interop")
+@Tag("release")
 class CatchUpInteropTest {
     @Test
     void allPhasesReportBothServersAndKeepOnlyTheFilledStore(@TempDir Path dir) throws IOException {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /// Every workload on a real member: each is served, without errors.
-@Tag("interop")
+@Tag("release")
 class LoadInteropTest {
     @Test
     void everyWorkloadIsServedWithoutErrors(@TempDir Path dir) throws Exception {

@@ -2,8 +2,10 @@ package dev.cetera.lab.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class ProcessFiguresTest {
     @Test
     void reportsCpuTimeAndResidentMemoryOfABusyProcess() throws Exception {

@@ -8,9 +8,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.HdrHistogram.Histogram;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("release")
 class ReportTest {
     private final Result ceteraResult = result("cetera", 2_000, 1_000_000, new TreeMap<>());
     private final Result etcdResult = result("etcd", 1_000, 4_000_000, new TreeMap<>(Map.of("UNAVAILABLE: gone", 3L)));

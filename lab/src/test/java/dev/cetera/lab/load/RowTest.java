@@ -3,8 +3,10 @@ package dev.cetera.lab.load;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class RowTest {
     private final Settings settings =
             new Settings(1000, 100, 0, Duration.ofSeconds(1), Duration.ZERO, 0, 8, 10, 1000, 10, 1, 1, 1);

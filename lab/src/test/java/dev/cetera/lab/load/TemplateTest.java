@@ -7,8 +7,10 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.testkit.Seeds;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class TemplateTest {
     @Test
     void aFilledTemplateIsTheRequestThatProtobufWouldEncode() {

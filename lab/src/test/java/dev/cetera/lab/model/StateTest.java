@@ -30,8 +30,10 @@ import dev.cetera.testkit.Seeds;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class StateTest {
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 

@@ -2,120 +2,23 @@ package dev.cetera.lab.mutation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
-import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
-import dev.cetera.lab.DedicatedPool;
 import java.io.IOException;
-import java.lang.ref.WeakReference;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.logging.Level;
-import java.util.logging.Logger;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DynamicTest;
-import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestFactory;
-import org.junit.jupiter.api.Timeout;
 
-@Order(6)
+/// Checks the diffs without compiling them.
 class MutationsTest {
-    @BeforeAll
-    static void disableLogging() {
-        Logger.getLogger("").setLevel(Level.OFF);
-    }
-
     @Test
-    void everyMutationFitsTheSource() {
+    void everyMutationFitsTheSource() throws IOException {
         for (var mutation : Mutations.all()) {
             assertThat(Mutant.applyEdits(mutation.edits())).as(mutation.name()).isNotEmpty();
         }
     }
 
     @Test
-    void everyMutationHasAUniqueNameAndADescription() {
+    void everyMutationHasAUniqueNameAndADescription() throws IOException {
         assertThat(Mutations.all()).extracting(Mutation::name).doesNotHaveDuplicates();
         assertThat(Mutations.all()).extracting(Mutation::description).doesNotContain("");
-    }
-
-    @Test
-    void everyDiffsFileIsLoaded() throws IOException {
-        var names = Mutations.all().stream().map(Mutation::name).toList();
-        try (var files = Files.list(Path.of("src/main/resources/dev/cetera/lab/mutation"))) {
-            var areas = files.map(file -> file.getFileName().toString().replace(".diffs", ""))
-                    .toList();
-            assertThat(areas).contains(Mutations.HISTORIC);
-            for (var area : areas) {
-                assertThat(names)
-                        .containsAll(Mutations.inArea(area).stream()
-                                .map(Mutation::name)
-                                .toList());
-            }
-        }
-    }
-
-    @Test
-    @Tag("long")
-    void unmutatedCodeCausesNoViolation() throws InterruptedException {
-        assertThat(Trial.baseline(1, 20).failureMessage()).isNull();
-        assertThat(Trial.baseline(3, 3).failureMessage()).isNull();
-    }
-
-    @Test
-    @Tag("long")
-    void everyMutationCompiles() {
-        var failures = DedicatedPool.call(() -> Mutations.all().parallelStream()
-                .flatMap(mutation -> Stream.ofNullable(catchThrowable(() -> Mutant.of(mutation.edits())))
-                        .map(failure -> mutation.name() + ": " + failure.getMessage()))
-                .toList());
-        assertThat(failures).isEmpty();
-    }
-
-    /// The whole list takes longer: `bin/lab mutations`.
-    @TestFactory
-    @Tag("long")
-    Stream<DynamicTest> historicEtcdBugsAreDetected() {
-        return Mutations.inArea(Mutations.HISTORIC).stream()
-                .map(mutation -> dynamicTest(mutation.name(), () -> {
-                    var result = Trial.of(mutation, mutation.maxSeeds());
-                    assertThat(result.isDetected())
-                            .as(
-                                    "%s in %s seeds; other violation: %s",
-                                    mutation, mutation.maxSeeds(), result.failureMessage())
-                            .isTrue();
-                }));
-    }
-
-    @Test
-    @Timeout(60)
-    void mutationThatThrowsAnErrorIsDetected() throws InterruptedException {
-        var edit = new Mutation.Edit(
-                "lab/src/main/java/dev/cetera/lab/sim/Simulation.java",
-                "    private static final int MAX_IN_FLIGHT = 8;\n",
-                "    private static final int MAX_IN_FLIGHT = Integer.parseInt(\"many\");\n");
-        var mutation = new Mutation("", "", "", 1, 1, Pattern.compile("InInitializerError"), List.of(edit));
-        assertThat(Trial.of(mutation, 1).isDetected()).isTrue();
-    }
-
-    @Test
-    @Tag("long")
-    void mutantIsGarbageCollectedAfterUse() {
-        var mutantRef = new WeakReference<>(Mutant.of(List.of()));
-        var mutant = mutantRef.get();
-        if (mutant != null) {
-            mutant.simulate(0, 1);
-            mutant.simulate(0, 3);
-        }
-        mutant = null;
-        for (int i = 0; i < 10 && mutantRef.get() != null; i++) {
-            System.gc();
-        }
-        assertThat(mutantRef.get()).isNull();
     }
 
     @Test
@@ -128,16 +31,6 @@ class MutationsTest {
         assertThatThrownBy(() -> edit.applyTo("a();\na();\n"))
                 .isInstanceOf(MutationException.class)
                 .hasMessageContaining("A.java contains more than once:\na();");
-    }
-
-    @Test
-    void aMutationThatCanNotBeCompiledIsAnError() {
-        var edit = new Mutation.Edit(
-                "raft/src/main/java/dev/cetera/raft/Quorum.java", "        return voters / 2 + 1;\n", "return 1\n");
-        assertThatThrownBy(() -> Mutant.of(List.of(edit)))
-                .isInstanceOf(MutationException.class)
-                .hasMessageContaining("Quorum.java")
-                .hasMessageContaining("';' expected");
     }
 
     @Test

@@ -14,10 +14,12 @@ import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Two sides of real sockets with a proxy between them.
+@Tag("release")
 class NetworkTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 

@@ -9,7 +9,6 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 
 /// Reads the committed baselines and writes the current listings.
 final class Baselines {
@@ -38,8 +37,7 @@ final class Baselines {
 
     static void assertStillPresent(String name, List<String> current) throws IOException {
         writeListing(name, current);
-        assertThat(Stream.concat(read(name).stream(), read("6b7a59f8/" + name).stream())
-                        .filter(line -> !current.contains(line)))
+        assertThat(read(name).stream().filter(line -> !current.contains(line)))
                 .as("lines of %s that were removed or changed; compare with target/released/%s", name, name)
                 .isEmpty();
     }

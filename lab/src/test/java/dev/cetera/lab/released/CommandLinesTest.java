@@ -16,12 +16,7 @@ import org.junit.jupiter.api.Test;
 /// keep their names, types and defaults. Help texts are not pinned.
 class CommandLinesTest {
     private static final Pattern EXPECTED_TYPE = Pattern.compile("cannot unmarshal .* of type ([\\w.\\[\\]]+)");
-
-    /// Writes the listings of the jars on the class path.
-    public static void main(String[] args) throws Exception {
-        Baselines.writeListing("server-settings.txt", serverSettings());
-        Baselines.writeListing("ceteractl.txt", commands("ceteractl", Commands.ROOT));
-    }
+    private static final Pattern HELP_LINE = Pattern.compile("\t(--\\S+ '.*')");
 
     @Test
     void releasedServerFlagsKeepTheirNamesTypesAndDefaults() throws Exception {
@@ -74,6 +69,12 @@ class CommandLinesTest {
             for (var section : List.of("", "client-transport-security", "peer-transport-security")) {
                 lines.addAll(fileKey(section, name));
             }
+        }
+        for (var command : List.of("gateway", "grpc-proxy", "dev")) {
+            HELP_LINE
+                    .matcher(parse(Map.of(), command, "--help"))
+                    .results()
+                    .forEach(flag -> lines.add(command + " " + flag.group(1)));
         }
         return List.copyOf(lines);
     }

@@ -19,10 +19,20 @@ import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.api.etcdserverpb.LeaseLeasesRequest;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.ca.ClusterCaFile;
+import dev.cetera.cluster.Member;
 import dev.cetera.config.Config;
 import dev.cetera.ctl.Ctl;
 import dev.cetera.ctl.session.Terminal;
+import dev.cetera.disk.Disk;
 import dev.cetera.embed.Cetera;
+import dev.cetera.mvcc.IndexSettings;
+import dev.cetera.mvcc.Store;
+import dev.cetera.mvcc.StoreLimits;
+import dev.cetera.node.bootstrap.AutopilotFile;
+import dev.cetera.node.bootstrap.ClusterHistory;
+import dev.cetera.node.snapshot.WalHistoryFile;
+import dev.cetera.schema.Backend;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannelBuilder;
@@ -39,12 +49,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The data directories and backups that the released commits wrote open with all their contents.
@@ -87,9 +99,26 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// command `ctl --user=root:root-password backup run --to=continuous &` ran until after `dump "$PORT" > backup.txt`,
 /// and `jar cMf continuous.zip -C continuous .` packed its files.
 ///
+/// The other fixtures got the same requests and the lease ID of `6b7a59f8`, through the JSON gateway, so they share its
+/// expected contents:
+///
+/// - `6b7a59f8/3.4` to `3.6` have that release.
+/// - `00a95e71` and `257a48b1` have release 3.7 and `--autopilot`. Their continuous backups are encrypted, and so have
+///   format 2, whose objects are the same in S3. `257a48b1` also had `--catch-up-wal-bytes`, for its `wal-history`.
+/// - In `257a48b1/rebuilding`, the key index was deleted, and its rebuild with small limits was stopped in the merge.
+/// - `00a95e71/autopilot` is from a member that joined a cluster of one.
+/// - `257a48b1/cluster.pem` is from `ceteractl ca init`. Its key protects nothing.
+///
 /// Never regenerate these fixtures with newer code. Add new ones for a later release.
 @Timeout(120)
 class DataFilesTest {
+    static final List<String> FIXTURES = List.of(
+            "441248d/", "6b7a59f8/3.4/", "6b7a59f8/3.5/", "6b7a59f8/3.6/", "6b7a59f8/", "00a95e71/", "257a48b1/");
+
+    private static final Path RESOURCES = Path.of("src/test/resources/dev/cetera/lab/released");
+    private static final String PEER_URL = "http://127.0.0.1:24401";
+    private static final String IDENTITY = "../ctl/src/test/resources/dev/cetera/ctl/backup-format-2.key";
+
     @TempDir
     Path directory;
 
@@ -99,15 +128,15 @@ class DataFilesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "6b7a59f8/"})
+    @FieldSource("FIXTURES")
     void releasedDataDirOfAKilledMemberOpensWithAllContents(String fixtures) throws Exception {
-        unzip(new GZIPInputStream(Baselines.open(fixtures + "data-dir.zip.gz")), directory);
+        unzipDataDir(fixtures);
 
-        assertContents(directory, fixtures + "data-dir.txt");
+        assertContents(directory, expected(fixtures, "data-dir.txt"));
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "6b7a59f8/"})
+    @FieldSource("FIXTURES")
     void releasedSnapshotRestoresWithAllContents(String fixtures) throws Exception {
         var backup = directory.resolve("backup.db");
         try (var in = new GZIPInputStream(Baselines.open(fixtures + "backup.db.gz"))) {
@@ -117,20 +146,131 @@ class DataFilesTest {
 
         ceteractl("snapshot", "restore", backup.toString(), "--data-dir=" + data);
 
-        assertContents(data, fixtures + "backup.txt");
+        assertContents(data, expected(fixtures, "backup.txt"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"6b7a59f8/", "00a95e71/", "257a48b1/"})
+    void releasedContinuousBackupVerifiesAndRestoresWithAllContents(String fixtures) throws Exception {
+        var backup = directory.resolve("continuous");
+        unzip(Baselines.open(fixtures + "continuous.zip"), Files.createDirectory(backup));
+        var identity = "--identity=" + IDENTITY;
+        var data = directory.resolve("data");
+
+        ceteractl("backup", "verify", "--from=" + backup, identity);
+        ceteractl(
+                "backup",
+                "restore",
+                "--from=" + backup,
+                identity,
+                "--to-revision=11",
+                "--bump-revision=0",
+                "--data-dir=" + data);
+
+        assertContents(data, expected(fixtures, "backup.txt"));
+    }
+
+    // A member ignores derived files that it cannot read, so its contents alone do not show that they open.
+
+    @ParameterizedTest
+    @ValueSource(strings = {"00a95e71/", "257a48b1/"})
+    void releasedKeyIndexOpensWithoutARebuild(String fixtures) throws Exception {
+        var memberDir = unzipDataDir(fixtures);
+
+        assertThat(memberDir.resolve("index")).isDirectoryContaining("glob:**.run");
+        assertThat(logOfOpeningTheIndex(memberDir)).isEmpty();
     }
 
     @Test
-    void releasedContinuousBackupVerifiesAndRestoresWithAllContents() throws Exception {
-        var backup = directory.resolve("continuous");
-        unzip(Baselines.open("6b7a59f8/continuous.zip"), Files.createDirectory(backup));
-        var data = directory.resolve("data");
+    void releasedIndexRebuildResumes() throws Exception {
+        var memberDir = unzipDataDir("257a48b1/rebuilding/");
 
-        ceteractl("backup", "verify", "--from=" + backup);
-        ceteractl(
-                "backup", "restore", "--from=" + backup, "--to-revision=11", "--bump-revision=0", "--data-dir=" + data);
+        assertThat(logOfOpeningTheIndex(memberDir)).first().asString().startsWith("resuming the rebuild");
+        assertContents(directory, expected("257a48b1/", "data-dir.txt"));
+    }
 
-        assertContents(data, "6b7a59f8/backup.txt");
+    @Test
+    void releasedAutopilotFileIsRead() throws Exception {
+        var file = AutopilotFile.read(Disk.real(), RESOURCES.resolve("00a95e71"));
+
+        assertThat(file.knownPeerUrls()).contains(PEER_URL);
+        assertThat(file.members())
+                .flatMap(Member::peerUrls)
+                .containsExactlyInAnyOrder(PEER_URL, "http://127.0.0.1:24403");
+    }
+
+    @Test
+    void releasedHistoryFilesAreRead() throws Exception {
+        var memberDir = unzipDataDir("257a48b1/");
+
+        var history = ClusterHistory.read(Disk.real(), memberDir);
+        assertThat(history.hasMember("default", List.of(PEER_URL))).isTrue();
+        assertThat(history.tokenHashes()).containsExactly(ClusterHistory.tokenHash("etcd-cluster"));
+        // Without the file, the floor is the index of the snapshot.
+        assertThat(new WalHistoryFile(Disk.real(), memberDir, 22, () -> 0).floorAtStart())
+                .isEqualTo(0);
+    }
+
+    @Test
+    void releasedClusterCaFileIsRead() throws Exception {
+        var file = RESOURCES.resolve("257a48b1/cluster.pem");
+
+        assertThat(ClusterCaFile.read(file).activeId()).isEqualTo("7bc8b554");
+    }
+
+    /// Runs each `$` line of the transcript on a released data directory and backup.
+    @Test
+    void ceteractlPrintsItsReleasedOutput() throws Exception {
+        unzipDataDir("6b7a59f8/");
+        var backup = Files.createDirectory(directory.resolve("continuous"));
+        unzip(Baselines.open("6b7a59f8/continuous.zip"), backup);
+        var released = Baselines.read("ceteractl-output.txt");
+        var current = new ArrayList<String>();
+        try (var member = start(directory)) {
+            member.awaitServing(30_000);
+            var endpoint = "127.0.0.1:" + member.clientAddresses().getFirst().getPort();
+            for (var line : released) {
+                if (line.startsWith("$ ")) {
+                    var command = "--user=root:root-password --command-timeout=30s --endpoints=" + endpoint
+                            + line.substring(1);
+                    var output = ceteractl(Stream.of(command.split(" ", -1))
+                            .map(argument -> argument.replace("BACKUP", backup.toString()))
+                            .toArray(String[]::new));
+                    current.add(line);
+                    output.replace(endpoint, "ENDPOINT")
+                            .replaceAll("(?i)(term\" ?: ?)\\d+", "$1TERM")
+                            .lines()
+                            .filter(text -> !text.isBlank())
+                            .forEach(current::add);
+                }
+            }
+        }
+        Baselines.writeListing("ceteractl-output.txt", current);
+        assertThat(current).containsExactlyElementsOf(released);
+    }
+
+    private static List<String> expected(String fixtures, String name) throws IOException {
+        // RoleGet lists the implicit permission of root only from release 3.6.
+        boolean listsRootPermission = !fixtures.endsWith("/3.4/") && !fixtures.endsWith("/3.5/");
+        return Baselines.read((fixtures.equals("441248d/") ? fixtures : "6b7a59f8/") + name).stream()
+                .map(line -> line.startsWith("role root:") && !listsRootPermission ? "role root: []" : line)
+                .toList();
+    }
+
+    private static List<String> logOfOpeningTheIndex(Path memberDir) throws IOException {
+        var log = new ArrayList<String>();
+        try (var backend = Backend.open(Disk.real(), memberDir.resolve("snap/db"))) {
+            Store.restore(backend, StoreLimits.DEFAULTS, new IndexSettings(memberDir.resolve("index"), log::add))
+                    .store()
+                    .close();
+        }
+        return log;
+    }
+
+    /// Returns the directory `member`.
+    private Path unzipDataDir(String fixtures) throws IOException {
+        unzip(new GZIPInputStream(Baselines.open(fixtures + "data-dir.zip.gz")), directory);
+        return directory.resolve("member");
     }
 
     private static void unzip(InputStream archive, Path target) throws IOException {
@@ -146,7 +286,7 @@ class DataFilesTest {
         }
     }
 
-    private static void ceteractl(String... arguments) {
+    private static String ceteractl(String... arguments) {
         var output = new ByteArrayOutputStream();
         var out = new PrintStream(output, true, UTF_8);
         var terminal =
@@ -155,9 +295,10 @@ class DataFilesTest {
         int exitCode = new Ctl(terminal).run(List.of(arguments));
 
         assertThat(exitCode).as("%s", output.toString(UTF_8)).isZero();
+        return output.toString(UTF_8);
     }
 
-    private static void assertContents(Path data, String expected) throws Exception {
+    private static Cetera start(Path data) throws Exception {
         var config = Config.ofFlags(
                 "--data-dir=" + data,
                 "--heartbeat-interval=20",
@@ -165,10 +306,13 @@ class DataFilesTest {
                 "--listen-peer-urls=http://127.0.0.1:0",
                 "--listen-client-urls=http://127.0.0.1:0",
                 "--advertise-client-urls=http://127.0.0.1:0");
-        try (var member = Cetera.start(config, cause -> System.err.println("the member stopped: " + cause))) {
+        return Cetera.start(config, cause -> System.err.println("the member stopped: " + cause));
+    }
+
+    private static void assertContents(Path data, List<String> expected) throws Exception {
+        try (var member = start(data)) {
             member.awaitServing(30_000);
-            assertThat(dump(member.clientAddresses().getFirst().getPort()))
-                    .containsExactlyElementsOf(Baselines.read(expected));
+            assertThat(dump(member.clientAddresses().getFirst().getPort())).containsExactlyElementsOf(expected);
         }
     }
 

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/// An embedded member still serves every HTTP route and gRPC method that commit 441248d served. Request bodies are
+/// An embedded member still serves every HTTP route and gRPC method of the released commits. Request bodies are
 /// malformed on purpose, because it only matters whether a request reaches a handler.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EndpointsTest {

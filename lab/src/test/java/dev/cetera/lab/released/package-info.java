@@ -1,12 +1,12 @@
-/// Compatibility with the released commits: their Java API, command lines, endpoints and files. The baselines of
-/// 441248d are at the top of the resources, and those of 6b7a59f8 in the directory of that name.
+/// Compatibility with the released commits 441248d, 6b7a59f8, 00a95e71 and 257a48b1: their Java API, command lines,
+/// output, endpoints, chart values and files.
 ///
-/// The baselines are resources of this package. Removing or changing one of their lines breaks a promise to users.
-/// Additions to the product pass without an edit. To pin an addition, copy its lines from the listing that the tests
-/// write to `lab/target/released/` into the resource of the same name; add a route or a gRPC method by hand.
+/// The baselines are resources of this package. A listing has one section for each commit that added to it. Removing or
+/// changing a line breaks a promise to users; additions to the product pass without an edit. The files that a commit
+/// wrote are in the directory of its name.
 ///
-/// To list a release, run the `main` method of `JavaApiTest` or `CommandLinesTest` with that release's jars ahead of
-/// the test class path.
+/// At a release, append the new lines of the listings that the tests write to `lab/target/released/`. Add routes and
+/// gRPC methods by hand.
 @NullMarked
 package dev.cetera.lab.released;
 

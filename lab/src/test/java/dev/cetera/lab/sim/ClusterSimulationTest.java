@@ -3,6 +3,7 @@ package dev.cetera.lab.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.DedicatedPool;
+import dev.cetera.lab.sim.runner.SimCommand;
 import dev.cetera.lab.workload.OperationKind;
 import dev.cetera.testkit.Seeds;
 import java.util.ArrayList;
@@ -44,9 +45,11 @@ class ClusterSimulationTest {
         }
         for (var event : List.of(
                 "elections",
+                "early applies",
                 "snapshots",
                 "members changed",
                 "leases ended",
+                "slow lists",
                 "promotions",
                 "lease checkpoints",
                 "downgrades",
@@ -79,25 +82,25 @@ class ClusterSimulationTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("release")
     void voteSentBeforeItIsPersistedIsDetected() {
         assertDetected(InjectedBug.VOTE_NOT_PERSISTED, 100, " voted ");
     }
 
     @Test
-    @Tag("long")
+    @Tag("release")
     void appendAcknowledgedBeforeFsyncIsDetected() {
         assertDetected(InjectedBug.ENTRIES_NOT_PERSISTED, 40, "acknowledged entry|leads term .* without|committed");
     }
 
     @Test
-    @Tag("long")
+    @Tag("release")
     void readWithoutAQuorumIsDetected() {
         assertDetected(InjectedBug.READ_WITHOUT_QUORUM, 80, "was applied before the read began|StrictSerializability");
     }
 
     @Test
-    @Tag("long")
+    @Tag("release")
     void confChangeAppliedEarlyIsDetected() {
         assertDetected(InjectedBug.CONF_CHANGE_APPLIED_EARLY, 60, "committed.*CONF_CHANGE");
     }

@@ -11,8 +11,10 @@ import dev.cetera.wal.WalOptions;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class LogViewTest {
     private static final Path DIR = Path.of("/member/wal");
 

@@ -7,10 +7,12 @@ import dev.cetera.lab.stats.Figures.Figure;
 import java.io.StringReader;
 import java.util.List;
 import javax.xml.parsers.DocumentBuilderFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.w3c.dom.Element;
 import org.xml.sax.InputSource;
 
+@Tag("release")
 class FiguresTest {
     private static final Figure RATE = new Figure("rate", Better.HIGHER);
     private static final Figure MEMORY = new Figure("memory < 1 & more", Better.LOWER);

@@ -17,8 +17,10 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.util.EnumSet;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class ErrorClassifierTest {
     private static final Message PUT = PutRequest.getDefaultInstance();
 

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.workload.OutcomeCounts.Row;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class OutcomeCountsTest {
     private static final OutcomeCounts SAMPLE = new OutcomeCounts(
             Map.of(OperationKind.PUT, new Row(1200, 3, 40), OperationKind.RANGE, new Row(7, 0, 0)), 5, 12, 345);

@@ -15,8 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("release")
 class WatchClientTest {
     private static FakeCluster runWithStreamFailures(long seed) {
         return runWithStreamFailures(seed, FakeCluster.defaultProfile(seed));

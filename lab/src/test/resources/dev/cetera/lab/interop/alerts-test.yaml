@@ -214,6 +214,28 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: 'cetera_client_certificate_expiry_timestamp_seconds{job="db",instance="a",name="app"}'
+        values: 86400x15
+      - series: 'cetera_client_certificate_lifetime_seconds{job="db",instance="a",name="app"}'
+        values: 31536000x15
+    alert_rule_test:
+      - alertname: CeteraClientCertificateExpiresSoon
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: db, instance: a, name: app}
+            exp_annotations:
+              summary: The certificate of client app at a expires soon, or has expired.
+              runbook_url: docs/security.md#client-certificates-in-use
+  - interval: 1m
+    input_series:
+      - series: 'cetera_client_certificate_expiry_timestamp_seconds{job="db",instance="a",name="app"}'
+        values: 86400x15
+      - series: 'cetera_client_certificate_lifetime_seconds{job="db",instance="a",name="app"}'
+        values: 172800x15
+    alert_rule_test: [{alertname: CeteraClientCertificateExpiresSoon, eval_time: 15m, exp_alerts: []}]
+
+  - interval: 1m
+    input_series:
       - {series: 'cetera_backup_revision{job="db",instance="a"}', values: 1 1 stale}
     alert_rule_test:
       - alertname: CeteraBackupRecorderDown
@@ -372,3 +394,35 @@ tests:
       - {series: 'up{job="etcd",instance="b"}', values: 1x10}
       - {series: 'up{job="etcd-backup",instance="c"}', values: 0x10}
     alert_rule_test: [{alertname: CeteraMembersDown, eval_time: 10m, exp_alerts: []}]
+
+  - interval: 1m
+    input_series:
+      - {series: 'cetera_failover_slow_disk{job="db",instance="a"}', values: 1x10}
+    alert_rule_test:
+      - alertname: CeteraDiskStalled
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: db, instance: a}
+            exp_annotations:
+              summary: a has a slow or hung disk.
+              runbook_url: docs/failover.md#finding-the-fault
+  - interval: 1m
+    input_series:
+      - {series: 'cetera_failover_slow_disk{job="db",instance="a"}', values: 0x9 1}
+    alert_rule_test: [{alertname: CeteraDiskStalled, eval_time: 10m, exp_alerts: []}]
+
+  - interval: 1m
+    input_series:
+      - {series: 'cetera_failover_cut_link{job="db",instance="a",Remote="b"}', values: 1x10}
+    alert_rule_test:
+      - alertname: CeteraLinkCut
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: db, instance: a, Remote: b}
+            exp_annotations:
+              summary: a has no link to member b.
+              runbook_url: docs/failover.md#finding-the-fault
+  - interval: 1m
+    input_series:
+      - {series: 'cetera_failover_cut_link{job="db",instance="a",Remote="b"}', values: 0x9 1}
+    alert_rule_test: [{alertname: CeteraLinkCut, eval_time: 10m, exp_alerts: []}]

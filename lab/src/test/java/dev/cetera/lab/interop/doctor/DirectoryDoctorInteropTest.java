@@ -335,7 +335,7 @@ class DirectoryDoctorInteropTest {
                         .findFirst()
                         .orElseThrow();
                 // The member supplies OTHER_FLAGS, and the step's flags override them.
-                var program = arguments.contains("--force-new-cluster") ? Program.underTest() : member.program();
+                var program = arguments.contains("--initial-cluster") ? member.program() : Program.underTest();
                 cluster.awaitListed(member);
                 member.start(program, arguments.subList(2, arguments.size()).toArray(String[]::new));
             }

@@ -4,23 +4,31 @@ import static dev.cetera.lab.interop.mixed.MixedCluster.CETERA;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.CompactionRequest;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RequestOp;
+import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.TestScope;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// A Cetera member is restored from an older backup than its two peers.
+/// A Cetera member has other data than its two peers.
 @Tag("interop")
 class DivergenceInteropTest {
     @RegisterExtension
     final TestScope scope = new TestScope();
 
-    /// Each kind of peer reports its progress in another way.
+    /// The member is restored from an older backup. Each kind of peer reports its progress in another way.
     @ParameterizedTest(name = "{0}")
     @ValueSource(strings = {"etcd-3.3", "etcd-3.7", "cetera"})
     void memberWithDivergedDataStopsServing(String kind) throws Exception {
@@ -54,5 +62,67 @@ class DivergenceInteropTest {
             member.awaitHealthy(Cluster.WAIT_TIMEOUT);
             assertThat(Session.anonymous(cluster, member).keys()).containsExactly("first", "second");
         }
+    }
+
+    /// etcd loses a key that one revision deletes and creates again, if exactly that revision is compacted.
+    @Test
+    void autopilotKeepsTheOnlyMemberThatHasNotLostAKey() throws Exception {
+        var etcd = Program.etcd("3.7");
+        var autopilot = CETERA.withFlags("--autopilot");
+        var cluster = scope.closing(Cluster.of(scope.directory(), 3)).start(List.of(etcd, etcd, etcd));
+        var intact = cluster.member(2);
+        cluster.eventually(
+                "the cluster version is set",
+                () -> intact.get("/version").body().contains("\"etcdcluster\":\"3.7"));
+        intact.terminate();
+        intact.start(CETERA);
+
+        recreateAndCompact(Session.anonymous(cluster, intact), "key");
+        assertThat(Session.anonymous(cluster, intact).keys()).containsExactly("key");
+        for (var member : cluster.membersExcept(intact)) {
+            cluster.eventually("etcd compacts", () -> member.logFrom(0).contains("finished scheduled compaction"));
+            member.terminate();
+            member.start(etcd);
+            assertThat(Requests.retry(cluster, Session.anonymous(cluster, member)::keys))
+                    .isEmpty();
+        }
+        // The hashes can be compared from the next revision on. Autopilot does so soon after its start.
+        var later =
+                PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("later")).build();
+        Requests.retry(cluster, () -> Session.anonymous(cluster, intact).kv().put(later));
+        intact.terminate();
+        intact.start(autopilot);
+        cluster.eventually("autopilot waits", () -> intact.logFrom(0).contains("waiting for an operator"));
+
+        // Cetera takes over the directories that lack the key.
+        for (var member : cluster.membersExcept(intact)) {
+            member.terminate();
+            member.start(autopilot);
+        }
+        cluster.eventually(
+                "autopilot still waits",
+                () -> Tools.run(Tools.ceteractlCommand(intact, null, "cluster", "status"))
+                        .contains("waiting for an operator"));
+        assertThat(intact.logFrom(0)).doesNotContain("stopping this member");
+
+        intact.terminate();
+        var copy = scope.closing(Member.create(scope.directory(), "copy"));
+        var backend = intact.dataDir().resolve("member/snap/db").toString();
+        Tools.run(Tools.ceteractlCommand(
+                copy, null, "snapshot", "restore", backend, "--skip-hash-check", "--data-dir=" + copy.dataDir()));
+        assertThat(Tools.etcdctl(copy.start(etcd), "get", "key")).startsWith("key\n");
+    }
+
+    private static void recreateAndCompact(Session session, String name) {
+        var key = ByteString.copyFromUtf8(name);
+        var put = PutRequest.newBuilder().setKey(key).build();
+        var delete = DeleteRangeRequest.newBuilder().setKey(key).setRangeEnd(ByteString.copyFromUtf8("\0"));
+        var txn = TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(delete))
+                .addSuccess(RequestOp.newBuilder().setRequestPut(put));
+        session.kv().put(put);
+        long revision = session.kv().txn(txn.build()).getHeader().getRevision();
+        session.kv()
+                .compact(CompactionRequest.newBuilder().setRevision(revision).build());
     }
 }

@@ -54,6 +54,10 @@ class AlertDurationInteropTest {
                 "CeteraCertificateExpiresSoon", "cetera_certificate_expiry_timestamp_seconds{job='etcd'} 1 9000000");
         cases.addLastingFault(
                 "CeteraCertificateExpiring", "cetera_certificate_expiry_timestamp_seconds{job='etcd'} 1 9000000");
+        cases.addLastingFault(
+                "CeteraClientCertificateExpiresSoon",
+                "cetera_client_certificate_expiry_timestamp_seconds{job='etcd'} 1 9000000",
+                "cetera_client_certificate_lifetime_seconds{job='etcd'} 9000000 9000000");
         cases.addLastingFault("CeteraBackupLagging", "cetera_backup_lag_seconds{job='etcd'} 30 1");
         cases.addLastingFault(
                 "CeteraBackupSnapshotOld", "cetera_backup_last_snapshot_timestamp_seconds{job='etcd'} 0 120000");
@@ -63,6 +67,8 @@ class AlertDurationInteropTest {
                 "cetera_limit_used{job='etcd',limit='max-keys'} 95 5",
                 "cetera_limit_max{job='etcd',limit='max-keys'} 100 100");
         cases.addLastingFault("CeteraLimitRefusing", "cetera_limit_refusals_total{job='etcd'} 1+1 466");
+        cases.addLastingFault("CeteraDiskStalled", "cetera_failover_slow_disk{job='etcd'} 1 0");
+        cases.addLastingFault("CeteraLinkCut", "cetera_failover_cut_link{job='etcd'} 1 0");
         cases.addLastingFault("CeteraLimitsFileInvalid", "cetera_limits_file_valid{job='etcd'} 0 1");
         cases.addLastingFault("CeteraAuditLinesDropped", "cetera_audit_dropped_lines_total{job='etcd'} 1+1 466");
 

@@ -88,7 +88,9 @@ class ChartOperationsInteropTest {
         var upgrade = "upgrade RELEASE CHART --reuse-values" + WAIT_FLAGS + " --set=";
         assertThat(helmError(upgrade + "replicaCount=5")).contains("Upgrade with replicaCount=3 first");
         kubelet.resetRecords();
+        kubelet.useOptionsOf(Program.asShipped());
         helm(upgrade + "auth.rootSecretName=root").result();
+        kubelet.useOptionsOf(Program.underTest());
         assertThat(kubelet.starts()).containsExactly(pod(2), pod(1), pod(0));
         assertThat(kubelet.minReady()).isEqualTo(2);
 
@@ -117,7 +119,7 @@ class ChartOperationsInteropTest {
     }
 
     @Test
-    void helmReleaseWithClusterCaIsBackedUpAndScalesDown() throws Exception {
+    void helmReleaseWithClusterCaIsBackedUpRecoversAndScalesDown() throws Exception {
         createNamespace("cetera-c");
         var file = SCOPE.directory().resolve("cluster.pem");
         var client = SCOPE.directory().resolve("alice");
@@ -138,6 +140,15 @@ class ChartOperationsInteropTest {
         credentials = " --cacert=DIR/ca.crt --cert=DIR/alice.crt --key=DIR/alice.key".replace("DIR", client.toString());
         ctl("put key recorded");
         awaitFirstPut(store, backup);
+
+        loseVolume(1);
+        credentials = "";
+        ctl("cluster recover --data-dir=/var/lib/etcd/data --bump-revision=1000 --mark-compacted --yes");
+        awaitReady(1);
+        awaitReady(0);
+        assertThat(ctl("get key")).isEqualTo("key\nrecorded");
+        memberIds(2);
+
         helm("upgrade RELEASE CHART --reuse-values --set=replicaCount=1" + WAIT_FLAGS)
                 .result();
         memberIds(1);

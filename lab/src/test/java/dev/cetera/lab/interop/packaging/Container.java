@@ -43,7 +43,7 @@ final class Container {
     private final Sandbox sandbox;
     private final int host;
     private final int user;
-    private final List<String> options = new ArrayList<>(List.of("--setenv", "ETCD_WARM_UP", "false"));
+    private final List<String> options = new ArrayList<>();
 
     /// @param host 1 to 3, the last byte of its address
     Container(Sandbox sandbox, int host, int user) {

@@ -48,6 +48,7 @@ final class Kubelet implements AutoCloseable {
     private final ControlPlane controlPlane;
     private final Path directory;
     private final Map<String, String> baseEnvironment;
+    private volatile Program program = Program.underTest();
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final Map<String, String> ports = new HashMap<>();
@@ -69,7 +70,7 @@ final class Kubelet implements AutoCloseable {
                 ports.put(port, ":" + freePort.getLocalPort());
             }
         }
-        baseEnvironment = new HashMap<>(Program.underTest().environment());
+        baseEnvironment = new HashMap<>();
         baseEnvironment.put("PATH", Program.repository().resolve("bin") + ":/usr/bin:/bin");
         baseEnvironment.put("JAVA_HOME", System.getProperty("java.home"));
         baseEnvironment.put("HOME", directory.toString());
@@ -80,6 +81,11 @@ final class Kubelet implements AutoCloseable {
                 "-Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=1 -Djdk.net.hosts.file="
                         + directory.resolve("hosts"));
         thread = Thread.ofPlatform().name("kubelet").start(this::run);
+    }
+
+    /// Starts later containers with the JVM options and the warm-up of this program.
+    void useOptionsOf(Program next) {
+        program = next;
     }
 
     /// Returns the pod's name for each start of a container since [#resetRecords].
@@ -114,6 +120,7 @@ final class Kubelet implements AutoCloseable {
                 .orElseThrow();
         var commandLine = new ArrayList<>(List.of("env", "-i"));
         baseEnvironment.forEach((variable, value) -> commandLine.add(variable + "=" + value));
+        program.environment().forEach((variable, value) -> commandLine.add(variable + "=" + value));
         command.stream().map(pod::rewrite).forEach(commandLine::add);
         return new Job(directory, commandLine);
     }
@@ -314,7 +321,7 @@ final class Kubelet implements AutoCloseable {
                             directory.resolve(name + ".log").toFile()));
             builder.environment().clear();
             builder.environment().putAll(baseEnvironment);
-            builder.environment().put("ETCD_WARM_UP", "false");
+            builder.environment().putAll(program.environment());
             variables.forEach((variable, value) -> builder.environment().put(variable, rewrite(value)));
             process = builder.start();
             probe = null;

@@ -1,0 +1,128 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
+)
+
+const (
+	filledPrefix     = "/registry/configmaps/"
+	filledValueBytes = 500
+	putsPerTxn       = 125
+	sizedKeys        = 500
+)
+
+// fill writes count keys under filledPrefix. The order is random, so that neighbouring keys lie on different pages.
+func fill(client *clientv3.Client, count int) error {
+	content := strings.Repeat("f", filledValueBytes)
+	for numbers := range slices.Chunk(rand.Perm(count), putsPerTxn) {
+		puts := make([]clientv3.Op, len(numbers))
+		for i, number := range numbers {
+			puts[i] = clientv3.OpPut(fmt.Sprintf("%steam-%02d/map-%07d", filledPrefix, number%100, number), content)
+		}
+		if _, err := client.Txn(context.Background()).Then(puts...).Commit(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// work prepares a kind of work, and then repeats it through the client that has all endpoints.
+func (g *generator) work(kind string, clients, size, durationMillis int, results *recorder) error {
+	client, err := g.balancedClient()
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	send, err := g.prepare(ctx, client, kind, clients, strings.Repeat("w", size))
+	if err != nil {
+		return err
+	}
+	results.restart()
+	return closedLoop([]*clientv3.Client{client}, clients, 0, millis(durationMillis), results, send)
+}
+
+func (g *generator) prepare(
+	ctx context.Context, client *clientv3.Client, kind string, clients int, content string,
+) (operation, error) {
+	switch kind {
+	case "list":
+		return read(filledPrefix, clientv3.WithPrefix()), nil
+	case "list-keys":
+		return read(filledPrefix, clientv3.WithPrefix(), clientv3.WithKeysOnly()), nil
+	case "read":
+		_, err := client.Put(ctx, "sized", content)
+		return read("sized"), err
+	case "write":
+		var count atomic.Int64
+		return func(ctx context.Context, client *clientv3.Client) error {
+			_, err := client.Put(ctx, fmt.Sprintf("sized/%d", count.Add(1)%sizedKeys), content)
+			return err
+		}, nil
+	case "hash":
+		return func(ctx context.Context, client *clientv3.Client) error {
+			_, err := client.HashKV(ctx, g.endpoints[0], 0)
+			return err
+		}, nil
+	case "renew":
+		lease, err := client.Grant(ctx, int64(commandTimeout.Seconds()))
+		return func(ctx context.Context, client *clientv3.Client) error {
+			_, err := client.KeepAliveOnce(ctx, lease.ID)
+			return err
+		}, err
+	case "reconnect":
+		return g.reconnect, nil
+	case "lock":
+		return contendedLock(ctx, client, clients)
+	}
+	return nil, fmt.Errorf("unknown command")
+}
+
+func read(key string, options ...clientv3.OpOption) operation {
+	return func(ctx context.Context, client *clientv3.Client) error {
+		response, err := client.Get(ctx, key, options...)
+		if err == nil && len(response.Kvs) == 0 {
+			return fmt.Errorf("key %s is missing", key)
+		}
+		return err
+	}
+}
+
+func (g *generator) reconnect(ctx context.Context, _ *clientv3.Client) error {
+	client, err := g.dial(g.endpoints...)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	_, err = client.Get(ctx, "absent")
+	return err
+}
+
+// contendedLock returns an operation that takes and releases one lock, with a session that no other client is using.
+func contendedLock(ctx context.Context, client *clientv3.Client, clients int) (operation, error) {
+	idle := make(chan *concurrency.Session, clients)
+	for range clients {
+		session, err := concurrency.NewSession(client, concurrency.WithContext(ctx))
+		if err != nil {
+			return nil, err
+		}
+		idle <- session
+	}
+	return func(ctx context.Context, _ *clientv3.Client) error {
+		session := <-idle
+		defer func() { idle <- session }()
+		mutex := concurrency.NewMutex(session, "contended")
+		if err := mutex.Lock(ctx); err != nil {
+			return err
+		}
+		return mutex.Unlock(ctx)
+	}, nil
+}

@@ -1,0 +1,270 @@
+package dev.cetera.lab.load;
+
+import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.load.MixOptions.Kind;
+import dev.cetera.lab.stats.Figures;
+import dev.cetera.lab.stats.Figures.Better;
+import dev.cetera.lab.stats.Figures.Figure;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+
+/// `bin/lab pauses --mix`, which checks that no client harms another. It runs [MixLoads] beside a [WellBehavedClient]
+/// at the leader of three members, whose heaps are sized for a container of 1 GiB. Confined to one thread.
+final class Mix {
+    private static final int MEMBERS = 3;
+    private static final long MAX_MEMORY_MIB = 900;
+    private static final int MAX_P99_MILLIS = 100;
+    private static final int SOAK_REPORTS = 30;
+
+    /// A member is killed above this, so that it does not exhaust the machine.
+    private static final long KILL_BYTES = 6L << 30;
+
+    private final MixOptions options;
+    private final ServerOptions serverOptions;
+    private final double seconds;
+    private final double warmUpSeconds;
+    private final PrintWriter out;
+    private final Progress progress = Progress.onStandardError();
+    private final List<Program> programs;
+    private final Figures figures;
+
+    /// The p99 of the first program under each load.
+    private final Map<Kind, Double> p99Millis = new EnumMap<>(Kind.class);
+
+    private boolean goalsHold = true;
+
+    Mix(MixOptions options, ServerOptions serverOptions, double seconds, double warmUpSeconds, PrintWriter out) {
+        this.options = options;
+        this.serverOptions = serverOptions;
+        this.seconds = seconds;
+        this.warmUpSeconds = warmUpSeconds;
+        this.out = out;
+        this.programs = serverOptions.programs();
+        this.figures = new Figures(programs.stream().map(Program::name).toList());
+    }
+
+    /// Prints each missed goal and then the figures. Returns whether the first program met all goals.
+    boolean run() throws IOException, InterruptedException {
+        try {
+            for (var program : programs) {
+                serverOptions.withNewCluster(MEMBERS, cluster -> {
+                    for (var kind : options.loads) {
+                        new LoadRun(program, cluster, kind).measure();
+                    }
+                });
+            }
+        } finally {
+            out.print(figures.table());
+            out.flush();
+        }
+        return goalsHold;
+    }
+
+    private void missed(Program program, Kind kind, String goal) {
+        goalsHold &= !program.equals(programs.getFirst());
+        out.printf("MISSED by %s: %s: %s%n", program.name(), kind, goal).flush();
+    }
+
+    /// One load on one cluster. The load's threads share only the concurrent collections and `stopped`.
+    private final class LoadRun {
+        private final Program program;
+        private final Cluster cluster;
+        private final Kind kind;
+        private final Map<String, Long> rounds = new ConcurrentSkipListMap<>();
+        private final Map<String, Long> refusals = new ConcurrentSkipListMap<>();
+        private final Set<String> misses = ConcurrentHashMap.newKeySet();
+        private volatile boolean stopped;
+
+        LoadRun(Program program, Cluster cluster, Kind kind) {
+            this.program = program;
+            this.cluster = cluster;
+            this.kind = kind;
+        }
+
+        void measure() throws IOException, InterruptedException {
+            startMembers();
+            var leader = cluster.leader();
+            var endpoints = Stream.concat(Stream.of(leader), cluster.membersExcept(leader).stream())
+                    .map(Member::endpoint)
+                    .toList();
+            try (var loads = new MixLoads(options, leader, () -> stopped);
+                    var client = new WellBehavedClient(endpoints)) {
+                progress.println(program.name() + ": writes the keys of " + kind);
+                for (var part : kind.parts()) {
+                    loads.prepare(part);
+                }
+                cluster.members().forEach(member -> member.awaitHealthy(Cluster.WAIT_TIMEOUT));
+                progress.println(program.name() + ": " + kind);
+                client.start();
+                long start = System.nanoTime();
+                var peak = runLoads(loads);
+                add("duration, s", (System.nanoTime() - start) / 1e9);
+                judge(client.finish());
+                judge(peak);
+            }
+            misses.forEach(goal -> missed(program, kind, goal));
+        }
+
+        /// Starts all members for the first load, and later those that have ended.
+        private void startMembers() throws IOException, InterruptedException {
+            var down = cluster.members().stream()
+                    .filter(member -> !member.isAlive())
+                    .toList();
+            for (var member : down) {
+                member.launch(
+                        new CapacityOptions().withMemory(program),
+                        "--quota-backend-bytes=" + ((long) options.quotaMib << 20));
+            }
+            if (!down.isEmpty()) {
+                down.forEach(member -> member.awaitHealthy(Cluster.WAIT_TIMEOUT));
+                try (var client = new WellBehavedClient(List.of(cluster.leader().endpoint()))) {
+                    client.start();
+                    Stopwatch.sleep(warmUpSeconds);
+                }
+            }
+        }
+
+        /// Runs the loads for the selected time, and until a deletion has ended. Returns the peak of the resources.
+        private MemberResources runLoads(MixLoads loads) throws IOException, InterruptedException {
+            var threads = new ArrayList<Thread>();
+            var singleRounds = new ArrayList<Thread>();
+            for (var part : kind.parts()) {
+                boolean once = !options.soak && (part == Kind.REVOKE || part == Kind.DELETE);
+                for (int i = 0; i < (part == Kind.SCANS ? MixLoads.SCANNERS : 1); i++) {
+                    (once ? singleRounds : threads).add(start(part.toString(), once, () -> loads.runRound(part)));
+                }
+            }
+            if (options.soak) {
+                threads.add(start("compaction", false, () -> {
+                    loads.compact();
+                    Stopwatch.sleep(Math.min(10, seconds));
+                }));
+            }
+            var peak = MemberResources.NONE;
+            var intervalPeak = MemberResources.NONE;
+            long start = System.nanoTime();
+            int reports = 0;
+            try {
+                while (!stopped || threads.stream().anyMatch(Thread::isAlive)) {
+                    Stopwatch.sleep(1);
+                    intervalPeak = intervalPeak.max(sample());
+                    peak = peak.max(intervalPeak);
+                    double elapsed = (System.nanoTime() - start) / 1e9;
+                    if (options.soak && !stopped && elapsed >= seconds * (reports + 1) / SOAK_REPORTS) {
+                        out.printf("%s until %d s: %s%n", program.name(), (long) elapsed, intervalPeak.figures())
+                                .flush();
+                        intervalPeak = MemberResources.NONE;
+                        reports++;
+                    }
+                    stopped = cluster.running().size() < MEMBERS
+                            || (elapsed >= seconds && singleRounds.stream().noneMatch(Thread::isAlive));
+                }
+            } finally {
+                stopped = true;
+            }
+            return peak;
+        }
+
+        private Thread start(String name, boolean once, Stopwatch.Step round) {
+            rounds.putIfAbsent(name, 0L);
+            return Thread.ofPlatform().name(name).daemon().start(() -> {
+                do {
+                    try {
+                        round.run();
+                        rounds.merge(name, 1L, Long::sum);
+                    } catch (IOException | StatusRuntimeException e) {
+                        refusals.merge(name + ": " + e.getMessage(), 1L, Long::sum);
+                        LockSupport.parkNanos(100_000_000);
+                    } catch (InterruptedException | RuntimeException e) {
+                        misses.add("the load " + name + " failed: " + e.getMessage());
+                        return;
+                    }
+                } while (!once && !stopped);
+            });
+        }
+
+        private MemberResources sample() throws IOException, InterruptedException {
+            var highest = MemberResources.NONE;
+            for (var member : cluster.members()) {
+                var resources = MemberResources.of(member);
+                if (resources.memoryBytes() > KILL_BYTES) {
+                    misses.add(member.name() + " was killed above " + (KILL_BYTES >> 30) + " GiB");
+                    member.kill();
+                }
+                highest = highest.max(resources);
+            }
+            return highest;
+        }
+
+        private void judge(WellBehavedClient.Outcome client) {
+            double p99 = client.latencyNanos().getValueAtPercentile(99) / 1e6;
+            add("p99, ms", p99);
+            add(
+                    "errors",
+                    client.errors().values().stream()
+                            .mapToDouble(Long::doubleValue)
+                            .sum());
+            add("longest time without a renewal, s", client.renewalGapSeconds());
+            progress.println(
+                    "  rounds " + rounds + ", refused " + refusals + ", the client's errors " + client.errors());
+            misses.addAll(client.losses());
+            if (!refusals.isEmpty() && kind != Kind.ALL) {
+                misses.add("the load was refused: " + refusals);
+            } else if (rounds.getOrDefault(Kind.REVOKE.toString(), 1L) == 0) {
+                misses.add("the revocation was refused");
+            }
+            if (kind.hasLargeEntries()) {
+                return;
+            }
+            if (!client.errors().isEmpty()) {
+                misses.add("errors " + client.errors());
+            }
+            if (p99 > MAX_P99_MILLIS) {
+                misses.add("p99 above " + MAX_P99_MILLIS + " ms");
+            }
+            if (program.equals(programs.getFirst())) {
+                p99Millis.put(kind, p99);
+            } else if (client.errors().isEmpty() && p99Millis.getOrDefault(kind, 0.0) > p99) {
+                missed(programs.getFirst(), kind, "p99 above that of " + program.name());
+            }
+        }
+
+        private void judge(MemberResources peak) {
+            peak.figures().forEach((name, value) -> add("peak " + name, value.doubleValue()));
+            if (peak.memoryBytes() >> 20 >= MAX_MEMORY_MIB) {
+                misses.add("memory above " + MAX_MEMORY_MIB + " MiB");
+            }
+            for (var member : cluster.members()) {
+                if (!member.isAlive()) {
+                    misses.add(member.name() + " ended");
+                    progress.println(member.logTail());
+                } else if (cluster.running().size() == MEMBERS) {
+                    cluster.eventually(member.name() + " lists the alarms", () -> {
+                        var response = cluster.connection(member)
+                                .maintenance(Cluster.WAIT_TIMEOUT)
+                                .alarm(AlarmRequest.getDefaultInstance());
+                        response.getAlarmsList().forEach(alarm -> misses.add("alarm " + alarm.getAlarm()));
+                        return true;
+                    });
+                }
+            }
+        }
+
+        private void add(String name, double value) {
+            figures.add(new Figure(kind + ": " + name, Better.LOWER), program.name(), value);
+        }
+    }
+}
