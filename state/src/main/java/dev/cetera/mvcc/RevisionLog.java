@@ -62,6 +62,10 @@ final class RevisionLog implements Closeable {
         nextInTail = (int) Math.min(tail.position(first) + start.sub(), tail.position(first + 1));
         lastInBackend = Math.min(view.revision(), tail.firstMain() - 1);
         long lastIncomplete = Math.max(store.view().compactRevision(), store.irregularRevision());
+        // After a replacement, these two describe the gaps of another file.
+        if (!view.isCurrent()) {
+            lastIncomplete = Long.MAX_VALUE;
+        }
         firstComplete = Math.max(first, Math.clamp(lastIncomplete, 1, Long.MAX_VALUE - 1) + 1);
         cursor = first <= lastInBackend ? snapshot.cursor(Bucket.KEY) : null;
     }
