@@ -142,7 +142,8 @@ class RequestAdmissionTest {
         var permits = server.memory().wideWindows();
         int available = permits.availablePermits();
         var _ = Budgets.fillAllBut(requestBudget, requestBudget.limitBytes() / 16 * 5 + 3 * MIB / 2);
-        var _ = client.readUntilPingAck();
+        // Without a ping, because the fifth would close the connection.
+        assertThat(client.readFrame().type()).isEqualTo(Http2FrameTypes.SETTINGS);
         acknowledgeSettings();
         sendStartOfLargePut(1);
         assertThat(announcedWindows()).containsExactly(InitialWindow.WIDE_BYTES);
