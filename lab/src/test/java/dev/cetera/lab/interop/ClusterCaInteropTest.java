@@ -14,6 +14,10 @@ import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.TestScope;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -142,6 +146,58 @@ class ClusterCaInteropTest {
         assertThat(ctl(goMember, aliceFlags).runOk("get /registry/namespaces/secure --keys-only"))
                 .contains("secure");
         assertThat(ctl.runOk("cluster status")).doesNotContainPattern("[0-9a-f]{8},[0-9a-f]{8}");
+    }
+
+    @Test
+    void issuedCertificatesServeAGrpcProxyAndAGatewayClientOfEtcd() throws Exception {
+        Ceteractl.OFFLINE.runOk("ca init " + path("cluster.pem"));
+        var goMember = member("go");
+        goMember.launch(
+                Program.etcd("3.7").withFlags(issue("go --peer --san=127.0.0.1")),
+                httpsFlags(goMember, "--initial-cluster=go=" + toHttps(goMember.peerUrl())));
+        var rootFlags = issue("root");
+        var root = ctl(goMember, rootFlags);
+        eventually("etcd serves", () -> root.run("put key value").code() == 0);
+
+        var proxy = member("proxy"); // only for its port and its log
+        proxy.releasePorts();
+        var command = Program.underTest()
+                .withFlags("grpc-proxy", "start", "--endpoints=" + endpoints(goMember), "--advertise-client-url=")
+                .withFlags("--listen-addr=127.0.0.1:" + proxy.advertisedClientPort())
+                .withFlags(issue("proxy --san=127.0.0.1"));
+        var builder = new ProcessBuilder(command.command())
+                .redirectErrorStream(true)
+                .redirectOutput(proxy.log().toFile());
+        builder.environment().putAll(command.environment());
+        var process = builder.start();
+        try {
+            eventually("the proxy serves", () -> Files.readString(proxy.log()).contains("started gRPC proxy"));
+            etcdctl(rootFlags, proxy);
+        } finally {
+            process.destroyForcibly().waitFor();
+        }
+
+        root.runOk("user add root:sesame");
+        root.runOk("auth enable");
+        issue("patroni --no-common-name");
+        assertThat(gatewayLogin(goMember, "root")).isEqualTo(400);
+        assertThat(gatewayLogin(goMember, "patroni")).isEqualTo(200);
+    }
+
+    /// Returns the HTTP status of a login with root's password and an issued certificate.
+    private int gatewayLogin(Member member, String name) throws IOException, InterruptedException {
+        var context = TlsContexts.context(
+                path("issued/ca.crt"),
+                path("issued/" + name + ".crt"),
+                path("issued/" + name + ".key"),
+                TlsContexts.Checks.ALL);
+        var request = HttpRequest.newBuilder(URI.create(endpoints(member) + "/v3/auth/authenticate"))
+                .POST(HttpRequest.BodyPublishers.ofString("{\"name\": \"root\", \"password\": \"sesame\"}"))
+                .version(HttpClient.Version.HTTP_1_1)
+                .build();
+        try (var http = HttpClient.newBuilder().sslContext(context).build()) {
+            return http.send(request, HttpResponse.BodyHandlers.discarding()).statusCode();
+        }
     }
 
     private Path path(String name) {
