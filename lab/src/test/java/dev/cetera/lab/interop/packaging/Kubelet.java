@@ -112,8 +112,8 @@ final class Kubelet implements AutoCloseable {
         blockedPods.remove(pod);
     }
 
-    /// Starts a command with the addresses and mount points of a pod, but without its variables.
-    synchronized Job exec(String name, List<String> command) throws IOException {
+    /// Starts a command with the addresses, mount points and variables of a pod.
+    synchronized Job exec(String name, List<String> command) throws IOException, InterruptedException {
         var pod = pods.values().stream()
                 .filter(candidate -> candidate.name.equals(name))
                 .findFirst()
@@ -121,6 +121,7 @@ final class Kubelet implements AutoCloseable {
         var commandLine = new ArrayList<>(List.of("env", "-i"));
         baseEnvironment.forEach((variable, value) -> commandLine.add(variable + "=" + value));
         program.environment().forEach((variable, value) -> commandLine.add(variable + "=" + value));
+        pod.variables().forEach((variable, value) -> commandLine.add(variable + "=" + pod.rewrite(value)));
         command.stream().map(pod::rewrite).forEach(commandLine::add);
         return new Job(directory, commandLine);
     }
