@@ -279,7 +279,14 @@ class LiveDoctorInteropTest {
         ctl.runOk("auth enable");
 
         var asRoot = ctl.withFlags("--user=root:secret").doctor("");
-        assertThat(asRoot.faults()).containsOnly("WARNING certificate-expiry m1");
+        var memberFault = "WARNING certificate-expiry m1";
+        if (release.equals("cetera")) {
+            // The cluster's health checks have presented the member's certificate as a client.
+            assertThat(asRoot.faults()).containsOnly(memberFault, "WARNING certificate-expiry");
+            assertThat(asRoot.messages("certificate-expiry")).anyMatch(message -> message.contains("of client"));
+        } else {
+            assertThat(asRoot.faults()).containsOnly(memberFault);
+        }
         assertThat(asRoot.messages("certificate-expiry"))
                 .anyMatch(message -> message.contains("\"CN=member\" of " + member.peerUrl() + " expires"))
                 .anyMatch(message -> message.contains(member.endpoint()));
@@ -287,7 +294,7 @@ class LiveDoctorInteropTest {
 
         var asReader = ctl.withFlags("--user=reader:secret").doctor("");
         assertThat(asReader.faults())
-                .containsAll(asRoot.faults())
+                .contains(memberFault)
                 .anyMatch(fault -> fault.startsWith("WARNING not-checked"))
                 .allMatch(fault -> asRoot.faults().contains(fault) || fault.startsWith("WARNING not-checked"));
         assertThat(asReader.messages("not-checked")).contains("hashes: only root may request them");
