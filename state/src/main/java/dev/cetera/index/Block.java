@@ -170,6 +170,33 @@ final class Block {
         return comparePrefix(key) == 0 && compareSuffix(element(i), key) == 0;
     }
 
+    /// Returns the first element after `i` that may have another key, or [#count].
+    int skipVersions(int i) {
+        if (isAbridged() || i + 1 == count || !haveSameKey(i, i + 1)) {
+            return i + 1;
+        }
+        // Exponential search, because most keys have few versions.
+        int same = i + 1;
+        int other = count;
+        while (same + 1 < other) {
+            int probe = Math.min(2 * same - i, (same + other) >>> 1);
+            if (haveSameKey(i, probe)) {
+                same = probe;
+            } else {
+                other = probe;
+            }
+        }
+        return other;
+    }
+
+    /// Compares the suffixes with their lengths.
+    private boolean haveSameKey(int i, int j) {
+        int from = offset(i);
+        int length = readerAfterKey(i).skip(0) - from;
+        int otherFrom = offset(j);
+        return Arrays.equals(bytes, from, from + length, bytes, otherFrom, Math.min(bytes.length, otherFrom + length));
+    }
+
     boolean isAbridged() {
         return fullBlock != null;
     }

@@ -228,6 +228,11 @@ final class MemTable {
         }
 
         @Override
+        void nextKey() {
+            moveToList(null);
+        }
+
+        @Override
         void seekBefore(byte[] end) {
             path.clear();
             descend(rootNode, end);
@@ -266,7 +271,7 @@ final class MemTable {
 
         /// Moves to the head of a list of the current key, or to the next key if the list is null.
         private void moveToList(@Nullable VersionList versions) {
-            list = versions == null ? nextKey() : versions;
+            list = versions == null ? nextList() : versions;
             if (list == null) {
                 invalidate();
             } else {
@@ -274,7 +279,7 @@ final class MemTable {
             }
         }
 
-        private @Nullable VersionList nextKey() {
+        private @Nullable VersionList nextList() {
             position++;
             while (position >= lists.length && !path.isEmpty()) {
                 var last = path.removeLast();

@@ -9,10 +9,10 @@ final class MergingCursor extends EntryCursor {
     private static final int STEPS_BEFORE_SEEK = 8;
 
     /// Sorted by their current entries, with the exhausted ones last.
-    private final EntryCursor[] cursors;
+    private final LayerCursor[] cursors;
 
     MergingCursor(List<? extends Layer> layers) {
-        cursors = new EntryCursor[layers.size()];
+        cursors = new LayerCursor[layers.size()];
         for (int i = 0; i < cursors.length; i++) {
             cursors[i] = layers.get(i).cursor();
         }
@@ -38,15 +38,7 @@ final class MergingCursor extends EntryCursor {
     void nextKey() throws IOException {
         var key = key();
         do {
-            var cursor = cursors[0];
-            int steps = 0;
-            do {
-                if (steps++ < STEPS_BEFORE_SEEK) {
-                    cursor.next();
-                } else {
-                    cursor.seek(key.bytes(), -1, 0);
-                }
-            } while (cursor.isOn(key));
+            cursors[0].nextKey();
             reorder(0);
         } while (cursors[0].isOn(key));
         moveToSmallest();

@@ -22,7 +22,7 @@ final class Run implements Layer {
     /// An abridged key has this fraction of the block size, so that an abridged branch fits in the cache.
     private static final int HEAD_DIVISOR = 4;
 
-    /// The number of a key's entries that a cursor steps back over before it seeks.
+    /// The number of a key's entries that a cursor steps over before it seeks.
     private static final int STEPS_BEFORE_SEEK = 8;
     private final IndexDirectory directory;
     private final long number;
@@ -268,7 +268,7 @@ final class Run implements Layer {
         @Override
         void seek(byte[] target, long main, int sub) throws IOException {
             descendTo(target, main, sub);
-            load();
+            load(true);
         }
 
         private void descendTo(byte[] target, long main, int sub) throws IOException {
@@ -326,11 +326,27 @@ final class Run implements Layer {
         @Override
         void next() throws IOException {
             positions[path.length - 1]++;
-            load();
+            load(false);
+        }
+
+        @Override
+        void nextKey() throws IOException {
+            int leaf = path.length - 1;
+            var current = key();
+            int first = positions[leaf];
+            positions[leaf] = path[leaf].skipVersions(first);
+            boolean mayContinue = positions[leaf] == path[leaf].count() || path[leaf].isAbridged();
+            if (!mayContinue || positions[leaf] - first < STEPS_BEFORE_SEEK) {
+                load(false);
+            }
+            if (mayContinue && isOn(current)) {
+                ScanMeter.charge(ScanMeter.LOOKUP);
+                seek(current.bytes(), -1, 0);
+            }
         }
 
         /// Loads the entry at the current position, or the first one of the next leaf if this leaf is exhausted.
-        private void load() throws IOException {
+        private void load(boolean fillCache) throws IOException {
             int leaf = path.length - 1;
             int depth = leaf;
             while (positions[depth] >= path[depth].count()) {
@@ -341,7 +357,7 @@ final class Run implements Layer {
                 positions[--depth]++;
             }
             while (depth < leaf) {
-                descend(depth++, false);
+                descend(depth++, fillCache);
             }
             moveTo(Run.this.key(path[leaf], positions[leaf]), path[leaf].version(positions[leaf]));
         }

@@ -12,12 +12,14 @@ import dev.cetera.bolt.BoltOptions;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.DiskFullException;
 import dev.cetera.disk.FakeDisk;
+import dev.cetera.scan.ScanMeter;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.MetaKey;
 import dev.cetera.schema.Revision;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /// When the files of the key index are reused, rebuilt and merged.
@@ -212,5 +214,26 @@ class IndexFilesTest {
 
         fixture.disk.limitCapacity(Long.MAX_VALUE);
         assertThat(fixture.commitAndMaintain().store.isIndexBehind()).isFalse();
+    }
+
+    @Test
+    void scanFindsTheNewestOfAnyNumberOfVersionsAndReportsItsSeeks() throws IOException {
+        var query = RangeQuery.between(IndexFixture.key(0), IndexFixture.key(60));
+        var workBefore = new AtomicInteger();
+        var _ = ScanMeter.run(workBefore::addAndGet, () -> fixture.range(query));
+        for (int first = 1; first < 60; first++) {
+            fixture.put(first, 60);
+        }
+
+        var workAfter = new AtomicInteger();
+        var kvs =
+                ScanMeter.run(workAfter::addAndGet, () -> fixture.range(query)).kvs();
+
+        assertThat(kvs).hasSize(60);
+        for (int i = 0; i < 60; i++) {
+            assertThat(kvs.get(i).key()).isEqualTo(IndexFixture.key(i));
+            assertThat(kvs.get(i).version()).isEqualTo(i + 1);
+        }
+        assertThat(workAfter).hasValueGreaterThan(workBefore.get() + 30 * ScanMeter.LOOKUP);
     }
 }
