@@ -266,7 +266,12 @@ public final class StateMachine implements Closeable {
 
     /// Executes a range request against the latest state and returns the complete result, whatever its size.
     public Outcome<RangeBatch.Result> read(RangeSpec spec) throws IOException {
-        Store.Reader<RangeBatch.Result> reader = view -> new RangeBatch(store, Long.MAX_VALUE).read(view, spec);
+        return read(spec, Long.MAX_VALUE);
+    }
+
+    /// As [#read(RangeSpec)], but a result above a size is not read, and is marked as deferred.
+    public Outcome<RangeBatch.Result> read(RangeSpec spec, long maxBytes) throws IOException {
+        Store.Reader<RangeBatch.Result> reader = view -> new RangeBatch(store, maxBytes).read(view, spec);
         return spec.query().end().length == 0 ? store.read(reader) : store.scan(reader);
     }
 

@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -147,5 +148,17 @@ final class RangeRequestsTest {
 
     private static long maxVisited(RangeRequest.Builder request) {
         return RangeRequests.spec(request.build()).maxVisited();
+    }
+
+    @Test
+    void keyAboveTheSizeLimitIsDeferredUnread() throws IOException {
+        var machine = new ApplyFixture();
+        machine.apply(raftRequest(put("k", "v".repeat(1000))));
+        var spec =
+                RangeRequests.spec(RangeRequest.newBuilder().setKey(bytes("k")).build());
+
+        assertThat(value(machine.state.read(spec, 1000)))
+                .isEqualTo(new RangeBatch.Result(List.of(), false, 1, 2, true));
+        assertThat(value(machine.state.read(spec, 1100)).kvs()).hasSize(1);
     }
 }
