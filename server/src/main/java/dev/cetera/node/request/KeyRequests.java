@@ -17,6 +17,7 @@ import dev.cetera.apply.DeferredResponse;
 import dev.cetera.apply.RangeRequests;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.auth.AuthSnapshot;
+import dev.cetera.logs.WarningLimit;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.Outcome;
@@ -39,7 +40,7 @@ final class KeyRequests {
     /// keys.
     private static final long MAX_INLINE_KEYS = 16;
 
-    /// The size above which the response to a read of one key is streamed.
+    /// The size above which the response to a read of one key is streamed, so that it can wait for memory.
     private static final int MAX_INLINE_KEY_VALUE_BYTES = 256 << 10;
 
     private final StateMachine machine;
@@ -50,6 +51,7 @@ final class KeyRequests {
     private final TimeSource time;
     private final Metrics metrics;
     private final SlowRequestLogger slowRequests;
+    private final WarningLimit slowReadWarnings = new WarningLimit();
 
     KeyRequests(
             StateMachine machine,
@@ -101,14 +103,14 @@ final class KeyRequests {
         }
     }
 
-    /// Returns the duration of a read if it is slow enough to be logged, and 0 otherwise.
+    /// Counts a slow read. Returns its duration if it is to be logged, and 0 otherwise.
     private long slowNanos(long startNanos) {
         long elapsedNanos = time.nanos() - startNanos;
         if (!slowRequests.isSlow(elapsedNanos)) {
             return 0;
         }
         metrics.server.slowApply.increment();
-        return elapsedNanos;
+        return slowReadWarnings.admit(time.nanos()) ? elapsedNanos : 0;
     }
 
     private void read(Authorizer authorizer, RangeRequest request, Callback<RawRangeResponse> callback) {
@@ -153,9 +155,9 @@ final class KeyRequests {
         if (returnsMultipleKeys(request)) {
             return readWithCursor(authorizer, authSnapshot, request, callback);
         }
-        return switch (machine.read(RangeRequests.spec(request))) {
+        return switch (machine.read(RangeRequests.spec(request), MAX_INLINE_KEY_VALUE_BYTES)) {
             case Outcome.Success<RangeBatch.Result>(var result)
-            when isLarge(result) -> readWithCursor(authorizer, authSnapshot, request, callback);
+            when result.deferred() -> readWithCursor(authorizer, authSnapshot, request, callback);
             case Outcome.Success<RangeBatch.Result>(var result) -> {
                 var response = new RawRangeResponse(result.revision(), result.kvs(), result.more(), result.count());
                 yield () -> authorizer.recheckAndRespond(
@@ -163,11 +165,6 @@ final class KeyRequests {
             }
             case Outcome.Refused<RangeBatch.Result>(var refusal) -> () -> callback.onError(refusal);
         };
-    }
-
-    /// Returns whether a single key-value must be streamed, so that its response can wait for memory.
-    private static boolean isLarge(RangeBatch.Result result) {
-        return !result.kvs().isEmpty() && result.kvs().getFirst().repeatedFieldBytes() > MAX_INLINE_KEY_VALUE_BYTES;
     }
 
     private Runnable readWithCursor(

@@ -12,6 +12,7 @@ import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.LogEvent;
 import dev.cetera.logs.LogLevel;
+import dev.cetera.logs.WarningLimit;
 import dev.cetera.node.Callback;
 import dev.cetera.node.RequestFormatter;
 import io.grpc.Grpc;
@@ -20,7 +21,6 @@ import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 
 /// A callback that logs the request before passing on the response, as etcd does at debug level and for
 /// slow requests. Immutable.
@@ -129,23 +129,6 @@ record LoggingCallback<A>(ClientRequest clientRequest, long slowNanos, Callback<
         String text() {
             return "request count = " + requests + ", request size = " + requestBytes + ", response count = "
                     + responses + ", response size = " + responseBytes;
-        }
-    }
-
-    /// Limits the warnings per second, because every request is slow when the disk stalls. Guarded by its own lock.
-    private static final class WarningLimit {
-        private static final int PER_SECOND = 100;
-
-        private long second;
-        private int admitted;
-
-        synchronized boolean admit(long nowNanos) {
-            long now = TimeUnit.NANOSECONDS.toSeconds(nowNanos);
-            if (now != second) {
-                second = now;
-                admitted = 0;
-            }
-            return ++admitted <= PER_SECOND;
         }
     }
 }
