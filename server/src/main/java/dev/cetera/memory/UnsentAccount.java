@@ -34,6 +34,7 @@ public final class UnsentAccount {
     private final UnsentBudget budget;
     private final Executor loop;
     private final Runnable requestSample;
+    private final long contendedStallMillis;
     private final AtomicLong responseBytes = new AtomicLong();
 
     @GuardedBy("this")
@@ -66,6 +67,7 @@ public final class UnsentAccount {
         this.budget = budget;
         this.loop = loop;
         this.requestSample = requestSample;
+        this.contendedStallMillis = CONTENDED_STALL_MILLIS + budget.nextJitterMillis();
     }
 
     public UnsentBudget budget() {
@@ -177,7 +179,7 @@ public final class UnsentAccount {
         if (budget.hasReached(Level.CRITICAL)) {
             return isStalled();
         }
-        return stalledMillis >= CONTENDED_STALL_MILLIS && (budget.hasWaiters() || budget.hasReached(Level.OVERLOADED));
+        return stalledMillis >= contendedStallMillis && (budget.hasWaiters() || budget.hasReached(Level.OVERLOADED));
     }
 
     /// Returns all bytes to the budget. Later changes do not count.

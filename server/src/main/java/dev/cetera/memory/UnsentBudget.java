@@ -25,6 +25,10 @@ public final class UnsentBudget {
     /// What waiting calls may hold even if the heap pool is empty.
     private static final long MIN_WAITING_BYTES = 1 << 20;
 
+    // The steps of [#nextJitterMillis]
+    private static final int JITTER_STEPS = 5;
+    private static final long JITTER_STEP_MILLIS = 500;
+
     /// The usage in relation to the limit.
     public enum Level {
         /// Only [preferred][UnsentAccount#isPreferred] permits are granted.
@@ -46,6 +50,7 @@ public final class UnsentBudget {
     private final RefusalLog refusals;
     private final AtomicLong usedBytes = new AtomicLong();
     private final AtomicLong waitingBytes = new AtomicLong();
+    private final AtomicLong accountCount = new AtomicLong();
     private final AtomicBoolean serveScheduled = new AtomicBoolean();
 
     @GuardedBy("this")
@@ -90,6 +95,12 @@ public final class UnsentBudget {
 
     public void recordRefusal() {
         refusals.recordRefusal(usedBytes.get(), limitBytes);
+    }
+
+    /// Returns the time that a new account adds to its stall timeout. Without it, connections that stalled together
+    /// are evicted together, and the hundreds of responses that then start delay all other calls.
+    long nextJitterMillis() {
+        return accountCount.getAndIncrement() % JITTER_STEPS * JITTER_STEP_MILLIS;
     }
 
     /// Takes no lock, so an account may call it.

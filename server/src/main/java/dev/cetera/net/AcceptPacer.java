@@ -11,7 +11,8 @@ import java.util.concurrent.TimeUnit;
 ///
 /// A handler of one listening channel, and confined to its event loop.
 public final class AcceptPacer extends ChannelInboundHandlerAdapter {
-    static final int MAX_STARTING = 32;
+    /// Four for each client event loop, whose open connections wait while these are set up.
+    static final int MAX_STARTING = Math.clamp(4L * Runtime.getRuntime().availableProcessors(), 8, 32);
 
     private final ConnectionLimit limit;
 

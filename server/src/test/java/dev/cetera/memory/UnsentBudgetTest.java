@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -81,11 +82,26 @@ class UnsentBudgetTest {
         assertThat(admitted).containsExactly(9, 8, 7, 6);
     }
 
+    @Test
+    void connectionsThatStallTogetherAreEvictedAtDifferentTimes() {
+        var stalled = Stream.generate(() -> holding(LIMIT / 10)).limit(10).toList();
+        requestStreams(100);
+
+        var evictions = new ArrayList<Long>();
+        for (int millis = 500; millis <= 5500; millis += 500) {
+            evictions.add(stalled.stream()
+                    .filter(account -> !account.onSample(0, 0, 500))
+                    .count());
+        }
+
+        assertThat(evictions).containsExactly(0L, 0L, 0L, 0L, 0L, 2L, 2L, 2L, 2L, 2L, 0L);
+    }
+
     @ParameterizedTest
     @CsvSource({"3, 3000", "4, 500", "6, 100"})
     void higherUsageEvictsSoonerButNotAConnectionThatReads(int halves, long stallMillis) {
+        var reader = connection(); // the first has no jitter
         holding(LIMIT / 2 * halves);
-        var reader = connection();
         for (int i = 1; i <= 10; i++) {
             assertThat(reader.onSample(100_000, i * 300_000L, stallMillis)).isTrue();
         }
