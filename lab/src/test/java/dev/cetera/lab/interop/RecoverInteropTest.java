@@ -129,6 +129,7 @@ class RecoverInteropTest {
             }
         }
 
+        learner.kill(); // as the leader, it would end the copy with a commit index beyond its log
         survivor.kill();
         Directories.delete(survivor.dataDir());
         Files.move(path("copy"), survivor.dataDir());
