@@ -556,14 +556,20 @@ class WatchTest {
         pooledClient.watch().listen(KeyRange.of("other"), WatchOption.DEFAULTS, batch -> notifiedWatches.add("other"));
         takeCreateRequest(stream);
         stream.send(createdResponse(1, 10));
+        // The blocking task must leave the queue before the tasks in it are counted.
+        var blocked = new CompletableFuture<Boolean>();
         var resume = new CompletableFuture<String>();
-        pool.execute(() -> assertThat(resume).succeedsWithin(TIMEOUT));
+        pool.execute(() -> {
+            blocked.complete(true);
+            assertThat(resume).succeedsWithin(TIMEOUT);
+        });
+        assertThat(blocked).succeedsWithin(TIMEOUT);
         stream.send(eventsResponse(0, 11));
         stream.send(eventsResponse(0, 12));
         stream.send(eventsResponse(0, 13));
-        Await.await("its turn is to come", TIMEOUT, () -> pool.getQueue().size() == 1);
+        Await.await("the busy watch is queued", TIMEOUT, () -> pool.getQueue().size() == 1);
         stream.send(eventsResponse(1, 14));
-        Await.await("the other's too, behind it", TIMEOUT, () -> pool.getQueue().size() == 2);
+        Await.await("the other watch is queued", TIMEOUT, () -> pool.getQueue().size() == 2);
         resume.complete("all at once");
         Await.await("all are seen", TIMEOUT, () -> notifiedWatches.size() == 4);
         assertThat(notifiedWatches).containsExactly("busy", "other", "busy", "busy");
