@@ -30,7 +30,7 @@ public final class IndexMaintenance {
     private final IndexDirectory directory;
     private final Supplier<List<FrozenMemTable>> frozenTables;
 
-    /// A stack: each merge has only newer runs than those below it, and goes first because it is smaller.
+    /// A stack: each merge has only newer runs than those below it.
     private final ArrayDeque<MergeJob> jobs = new ArrayDeque<>();
 
     /// The files that the committed checkpoint may still name, but the next one does not.
@@ -193,13 +193,24 @@ public final class IndexMaintenance {
         replace(List.of(), run, run.maxRevision(), _ -> RecordSums.EMPTY);
     }
 
+    /// Advances the newest merge, which is small and keeps the number of runs down. Also advances the oldest, which
+    /// frees the most space, and which continuous writes would otherwise starve.
     private boolean merge() throws IOException {
         startMerge();
-        var job = jobs.peek();
-        if (job != null && job.merge.step(directory.limits().mergedEntries())) {
+        if (jobs.isEmpty()) {
+            return false;
+        }
+        if (jobs.size() > 1) {
+            advance(jobs.getLast());
+        }
+        advance(jobs.getFirst());
+        return true;
+    }
+
+    private void advance(MergeJob job) throws IOException {
+        if (job.merge.step(directory.limits().mergedEntries())) {
             finish(job);
         }
-        return job != null;
     }
 
     private static long entries(List<Run> runList) {
@@ -236,7 +247,8 @@ public final class IndexMaintenance {
 
     private void finish(MergeJob job) throws IOException {
         var merged = job.output.finish();
-        jobs.pop().output.close();
+        jobs.remove(job);
+        job.output.close();
         long droppedEntries =
                 entries(job.inputs) - (merged == null ? 0 : merged.footer().entries());
         boolean includesOldest = job.inputs.contains(runs.runs().getLast());

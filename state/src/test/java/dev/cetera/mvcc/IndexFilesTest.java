@@ -148,6 +148,28 @@ class IndexFilesTest {
         assertThat(fixture.indexFiles()).hasSize(1);
     }
 
+    /// Each step flushes a run, so there is nearly always a newer merge than the large one.
+    @Test
+    void largeMergeFinishesUnderContinuousWrites() throws IOException {
+        var busy = new IndexFixture(new FakeDisk(1), 100).put(0, 2000);
+        var oldFiles = busy.indexFiles();
+        Operation.run(busy.store, List.of(new Operation.Delete(key(0), key(2000))));
+        for (int round = 0; round < 50; round++) { // the merge of the 4,000 entries takes about 40 steps
+            for (int i = 0; i < 80; i++) {
+                Operation.run(busy.store, List.of(new Operation.Put(key(round * 80 + i), value(i), 0)));
+            }
+            busy.backend.consistentIndex(busy.backend.consistentIndex() + 1);
+            busy.backend.commit();
+            busy.store.maintain();
+            busy.store.releaseObsolete();
+        }
+        assertThat(busy.indexFiles()).doesNotContainAnyElementsOf(oldFiles);
+        assertThat(busy.range(ALL).kvs()).hasSize(4000);
+        var restarted = new IndexFixture(busy.disk.crash());
+        assertThat(restarted.log).isEmpty();
+        assertThat(restarted.range(ALL).kvs()).hasSize(4000);
+    }
+
     @Test
     void indexFileCountIsLogarithmic() throws IOException {
         assertThat(fixture.put(500, 5000).indexFiles()).hasSizeLessThanOrEqualTo(7);

@@ -18,9 +18,6 @@ final class IndexFixture {
     static final Path INDEX = Path.of("/data/index");
     static final RangeQuery ALL = RangeQuery.between(new byte[1], new byte[1]);
 
-    private static final StoreLimits LIMITS =
-            StoreLimits.DEFAULTS.withIndex(new IndexLimits(8, 8_000, 512, 0, 10_000, 4));
-
     final FakeDisk disk;
     final Backend backend;
     final Store store;
@@ -31,11 +28,17 @@ final class IndexFixture {
     }
 
     IndexFixture(FakeDisk disk) throws IOException {
+        this(disk, 10_000);
+    }
+
+    /// @param mergedEntries see [IndexLimits]
+    IndexFixture(FakeDisk disk, int mergedEntries) throws IOException {
+        var limits = StoreLimits.DEFAULTS.withIndex(new IndexLimits(8, 8_000, 512, 0, mergedEntries, 4));
         this.disk = disk;
         disk.createDirectories(Path.of("/data"));
         disk.syncDirectory(Path.of("/"));
         backend = Backend.open(disk, DB);
-        store = Store.restore(backend, LIMITS, new IndexSettings(INDEX, log::add))
+        store = Store.restore(backend, limits, new IndexSettings(INDEX, log::add))
                 .store();
     }
 

@@ -69,7 +69,7 @@ final class IndexDisk extends ForwardingDisk {
         }
         var writer = mode == OpenMode.CREATE_NEW ? writer() : "";
         if (!writer.isEmpty()) {
-            boolean nested = openHandles.stream().anyMatch(other -> other.writer.equals("merge") && !other.synced);
+            boolean nested = openHandles.stream().anyMatch(IndexFile::isUnfinishedMerge);
             eventSink.accept(writer.equals("rebuild") ? "run of a rebuild" : nested ? writer + " in merge" : writer);
             if (filesToSkip-- == 0) {
                 onNewFile.run();
@@ -125,6 +125,10 @@ final class IndexDisk extends ForwardingDisk {
             this.writer = writer;
         }
 
+        boolean isUnfinishedMerge() {
+            return writer.equals("merge") && !synced;
+        }
+
         private void observe(Write write) throws IOException {
             try {
                 write.run();
@@ -145,6 +149,10 @@ final class IndexDisk extends ForwardingDisk {
         @Override
         public void sync() throws IOException {
             observe(super::sync);
+            var newerFiles = openHandles.subList(openHandles.indexOf(this) + 1, openHandles.size());
+            if (isUnfinishedMerge() && newerFiles.stream().anyMatch(IndexFile::isUnfinishedMerge)) {
+                eventSink.accept("older merge finished first");
+            }
             synced = true;
         }
 

@@ -37,7 +37,7 @@ class SimulationTest {
                 .toList();
         assertThat(events)
                 .contains("flush in merge", "merge in merge", "crash in flush", "crash in merge", "entries dropped")
-                .contains("spill", "crash in rebuild", "resumed rebuild")
+                .contains("spill", "crash in rebuild", "resumed rebuild", "older merge finished first")
                 .containsAll(
                         Stream.of(IndexFaults.Kind.values()).map(Enum::name).toList());
     }
