@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedSet;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// The responses of one connection that are sent in chunks. The next chunk is produced only when the stream window,
@@ -236,13 +237,21 @@ final class ChunkedResponses {
             }
             reservation.shrinkTo(bytes);
             reservation.unpin();
-            context.executor().execute(() -> {
+            Runnable writeChunk = () -> {
                 try {
                     write(Unpooled.wrappedBuffer(chunk, 0, length), isLast, reservation);
                 } finally {
                     onChunkProduced();
                 }
-            });
+            };
+            if (context.executor().inEventLoop()) {
+                // Netty polls its sockets before a timer, but runs tasks that submit each other for up to a second.
+                // The write is still a task, because a timer would hide its exception.
+                var _ = context.executor()
+                        .schedule(() -> context.executor().execute(writeChunk), 0, TimeUnit.NANOSECONDS);
+            } else {
+                context.executor().execute(writeChunk);
+            }
         }
 
         @Override

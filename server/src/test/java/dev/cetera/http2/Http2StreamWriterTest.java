@@ -35,9 +35,11 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
+import io.netty.util.internal.ThreadExecutorMap;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -159,6 +161,22 @@ final class Http2StreamWriterTest {
         for (int i = 0; i < clients.size(); i++) {
             assertThat(clients.get(i).message.get(30, SECONDS).getKvsCount()).isEqualTo(1_000 + i);
         }
+    }
+
+    /// The gRPC proxy has such a source. Netty runs a due timer only after it has polled its sockets.
+    @Test
+    void synchronousSourceLetsTheEventLoopPollBetweenChunks() throws Exception {
+        var values = serve(900, 1_000, ConnectionTimeouts.DEFAULT);
+        var chunksSincePoll = new AtomicInteger();
+        var maxChunksSincePoll = new AtomicInteger();
+        values.callbackExecutor = callback -> {
+            maxChunksSincePoll.accumulateAndGet(chunksSincePoll.incrementAndGet(), Math::max);
+            var _ = ThreadExecutorMap.currentExecutor().schedule(() -> chunksSincePoll.set(0), 0, SECONDS);
+            callback.run();
+        };
+        var response = ClientCalls.blockingUnaryCall(server.channel(), KVGrpc.getRangeMethod(), ANY_SIZE, ALL_KEYS);
+        assertThat(response.getKvsCount()).isEqualTo(900);
+        assertThat(maxChunksSincePoll).hasValue(1);
     }
 
     @Test
