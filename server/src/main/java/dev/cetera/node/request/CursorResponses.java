@@ -20,7 +20,12 @@ import java.util.Objects;
 /// large. Each method takes ownership of its cursor, and passes it on with the response or closes it. Thread-safe.
 ///
 /// @param maxInlineBytes the size up to which a result is read at once
-record CursorResponses(SortMemory sortMemory, BlockingExecutor executor, TimeSource time, long maxInlineBytes) {
+record CursorResponses(
+        SortMemory sortMemory,
+        BlockingExecutor executor,
+        TimeSource time,
+        long maxInlineBytes,
+        YieldPolicy yieldPolicy) {
     /// Measures a range as part of a [BlockingExecutor.Scan], and returns the action that completes it.
     Runnable respondToRange(CallOrigin origin, RangeCursor cursor, Callback<RawRangeResponse> callback)
             throws IOException {
@@ -90,7 +95,8 @@ record CursorResponses(SortMemory sortMemory, BlockingExecutor executor, TimeSou
     }
 
     private StreamedRange stream(CallOrigin origin, RangeCursor cursor) {
-        return new DeadlineRange(new BackendRange(cursor, executor, origin), time, time.nanos());
+        var range = new BackendRange(cursor, executor, origin, yieldPolicy.forResponse(cursor.bytes()));
+        return new DeadlineRange(range, time, time.nanos());
     }
 
     /// Returns a callback that runs `cleanUp` before it passes on a refusal.

@@ -65,8 +65,12 @@ final class KeyRequests {
         this.store = machine.store();
         this.requests = requests;
         this.executor = executor;
-        this.responses =
-                new CursorResponses(sortMemory, executor, time, store.limits().inlineRangeBytes());
+        this.responses = new CursorResponses(
+                sortMemory,
+                executor,
+                time,
+                store.limits().inlineRangeBytes(),
+                new YieldPolicy(() -> metrics.grpc.requests() + (long) metrics.server.proposalsApplied.value()));
         this.time = time;
         this.metrics = metrics;
         this.slowRequests = slowRequests;
