@@ -86,6 +86,14 @@ final class Requests {
                 .build();
     }
 
+    /// Returns a request whose response is large enough to be sent in chunks.
+    static RangeRequest allObjects() {
+        return RangeRequest.newBuilder()
+                .setKey(PREFIX_START)
+                .setRangeEnd(PREFIX_END)
+                .build();
+    }
+
     static RangeRequest count() {
         return RangeRequest.newBuilder()
                 .setKey(PREFIX_START)

@@ -132,6 +132,7 @@ public final class Workload implements AutoCloseable {
         long revision = RangeResponse.parseFrom(call(connection, KVGrpc.getRangeMethod(), Requests.count()))
                 .getHeader()
                 .getRevision();
+        call(connection, KVGrpc.getRangeMethod(), Requests.allObjects());
         call(connection, KVGrpc.getRangeMethod(), Requests.page(0, 0));
         call(connection, KVGrpc.getRangeMethod(), Requests.page(randomNumber(), revision));
         return revision;
