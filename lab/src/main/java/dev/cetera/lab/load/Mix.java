@@ -130,10 +130,21 @@ final class Mix {
             }
             if (!down.isEmpty()) {
                 down.forEach(member -> member.awaitHealthy(Cluster.WAIT_TIMEOUT));
-                try (var client = new WellBehavedClient(List.of(cluster.leader().endpoint()))) {
-                    client.start();
-                    Stopwatch.sleep(warmUpSeconds);
+                warmUp();
+            }
+        }
+
+        private void warmUp() throws InterruptedException {
+            var endpoints = List.of(cluster.leader().endpoint());
+            var clients = new ArrayList<WellBehavedClient>();
+            try {
+                for (int i = 0; i < options.warmUpClients; i++) {
+                    clients.add(new WellBehavedClient(endpoints));
+                    clients.getLast().start();
                 }
+                Stopwatch.sleep(warmUpSeconds);
+            } finally {
+                clients.forEach(WellBehavedClient::close);
             }
         }
 
