@@ -9,15 +9,14 @@ import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.config.Config;
 import dev.cetera.logs.LogLines;
 import dev.cetera.testkit.Await;
+import dev.cetera.testkit.LoopbackPorts;
 import dev.cetera.tls.TestCa;
 import dev.cetera.version.Releases;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.net.HttpURLConnection;
-import java.net.InetAddress;
 import java.net.Proxy;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +26,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -292,20 +292,10 @@ class WarmUpTest {
         }
     }
 
-    private static List<String> freeUrls(int count) throws IOException {
-        var sockets = new ArrayList<ServerSocket>();
-        try {
-            while (sockets.size() < count) {
-                sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-            }
-            return sockets.stream()
-                    .map(socket -> "http://127.0.0.1:" + socket.getLocalPort())
-                    .toList();
-        } finally {
-            for (var socket : sockets) {
-                socket.close();
-            }
-        }
+    private static List<String> freeUrls(int count) {
+        return Stream.generate(() -> "http://127.0.0.1:" + LoopbackPorts.freePort())
+                .limit(count)
+                .toList();
     }
 
     private static int status(String url) throws IOException {

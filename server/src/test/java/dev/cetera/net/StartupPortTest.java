@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.testkit.Await;
+import dev.cetera.testkit.LoopbackPorts;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.ConnectException;
@@ -22,7 +23,7 @@ final class StartupPortTest {
     private static final InetAddress LOOPBACK = InetAddress.ofLiteral("127.0.0.79");
 
     private static InetSocketAddress freeAddress() throws IOException {
-        try (var socket = new ServerSocket(0, 1, LOOPBACK)) {
+        try (var socket = LoopbackPorts.reserve()) {
             return new InetSocketAddress(LOOPBACK, socket.getLocalPort());
         }
     }

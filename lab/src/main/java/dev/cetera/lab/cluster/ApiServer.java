@@ -1,6 +1,7 @@
 package dev.cetera.lab.cluster;
 
 import dev.cetera.testkit.Await;
+import dev.cetera.testkit.LoopbackPorts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -33,7 +34,7 @@ public final class ApiServer implements AutoCloseable {
     public ApiServer(Path directory, ClusterTls tls, String etcdEndpoint, ClusterTls etcdTls) throws IOException {
         this.tls = tls;
         int port;
-        try (var reservedPort = Ports.reserve()) {
+        try (var reservedPort = LoopbackPorts.reserve()) {
             port = reservedPort.getLocalPort();
         }
         url = "https://127.0.0.1:" + port;

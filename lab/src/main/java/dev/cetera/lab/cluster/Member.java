@@ -3,6 +3,7 @@ package dev.cetera.lab.cluster;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.lab.proxy.Network;
 import dev.cetera.testkit.Await;
+import dev.cetera.testkit.LoopbackPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ServerSocket;
@@ -72,7 +73,7 @@ public final class Member implements AutoCloseable {
                         .connectTimeout(Duration.ofSeconds(2))
                         .sslContext(clusterTls.forHttp())
                         .build();
-        this.reservedPorts = List.of(Ports.reserve(), Ports.reserve());
+        this.reservedPorts = List.of(LoopbackPorts.reserve(), LoopbackPorts.reserve());
         this.clientPort = reservedPorts.getFirst().getLocalPort();
         this.peerPort = reservedPorts.getLast().getLocalPort();
         this.advertisedClientPort = clientPort;
@@ -99,8 +100,8 @@ public final class Member implements AutoCloseable {
     /// [RawConnection] still connect directly.
     void routeThroughProxies(Network network) throws IOException {
         advertisedPeerPort =
-                network.startPeerProxy(name, Ports.reserve(), peerPort).listenPort();
-        advertisedClientPort = network.startClientProxy(Cluster.CLIENTS, name, Ports.reserve(), clientPort)
+                network.startPeerProxy(name, LoopbackPorts.reserve(), peerPort).listenPort();
+        advertisedClientPort = network.startClientProxy(Cluster.CLIENTS, name, LoopbackPorts.reserve(), clientPort)
                 .listenPort();
         bootstrapFlags = List.of("--initial-cluster=" + name + "=" + peerUrl());
     }

@@ -1,6 +1,7 @@
 package dev.cetera.lab.cluster;
 
 import dev.cetera.testkit.Await;
+import dev.cetera.testkit.LoopbackPorts;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
@@ -24,7 +25,7 @@ public final class Minio implements AutoCloseable {
     public Minio(Path root) throws IOException {
         directory = root.resolve("minio");
         Files.createDirectories(directory.resolve("data/backups"));
-        try (var reservedPort = Ports.reserve()) {
+        try (var reservedPort = LoopbackPorts.reserve()) {
             address = "127.0.0.1:" + reservedPort.getLocalPort();
         }
     }

@@ -11,10 +11,10 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Directories;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Minio;
-import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
 import dev.cetera.testkit.Await;
+import dev.cetera.testkit.LoopbackPorts;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -123,7 +123,7 @@ public final class BackupLag implements Callable<Integer> {
     /// Runs the backup under load, prints the measurements and returns the last recorded revision.
     private long record(PrintWriter out, Path root, Member member, List<String> flags) throws Exception {
         String address;
-        try (var reservedPort = Ports.reserve()) {
+        try (var reservedPort = LoopbackPorts.reserve()) {
             address = "127.0.0.1:" + reservedPort.getLocalPort();
         }
         var recorder = ceteractl(

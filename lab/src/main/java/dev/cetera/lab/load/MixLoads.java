@@ -14,9 +14,9 @@ import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
-import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.load.MixOptions.Kind;
 import dev.cetera.testkit.Await;
+import dev.cetera.testkit.LoopbackPorts;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -212,7 +212,7 @@ final class MixLoads implements AutoCloseable {
     }
 
     private void startProxy() throws IOException {
-        try (var port = Ports.reserve()) {
+        try (var port = LoopbackPorts.reserve()) {
             proxyAddress = "127.0.0.1:" + port.getLocalPort();
         }
         var program = member.program()

@@ -8,7 +8,7 @@ import dev.cetera.client.Client;
 import dev.cetera.embed.Cetera;
 import dev.cetera.embed.MemberBuilder;
 import dev.cetera.embed.MemberBuilder.Release;
-import dev.cetera.lab.cluster.Ports;
+import dev.cetera.testkit.LoopbackPorts;
 import dev.cetera.testkit.TestScope;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -60,7 +60,7 @@ class EmbeddedMemberTest {
         var peerUrls = new TreeMap<String, URI>();
         var reservedPorts = new ArrayList<ServerSocket>();
         for (var name : List.of("a", "b", "c")) {
-            reservedPorts.add(scope.closing(Ports.reserve()));
+            reservedPorts.add(scope.closing(LoopbackPorts.reserve()));
             peerUrls.put(
                     name,
                     URI.create("http://127.0.0.1:" + reservedPorts.getLast().getLocalPort()));

@@ -6,8 +6,8 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.client.Client;
 import dev.cetera.lab.cluster.Member;
-import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.testkit.LoopbackPorts;
 import dev.cetera.testkit.TestScope;
 import java.io.File;
 import java.io.IOException;
@@ -68,7 +68,7 @@ class LibraryVersionsInteropTest {
 
         var member = scope.closing(Member.create(scope.directory(), "a"));
         String tlsEndpoint;
-        try (var port = Ports.reserve()) {
+        try (var port = LoopbackPorts.reserve()) {
             tlsEndpoint = "https://127.0.0.1:" + port.getLocalPort();
         }
         member.start(

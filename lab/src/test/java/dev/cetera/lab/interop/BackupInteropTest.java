@@ -14,11 +14,11 @@ import dev.cetera.lab.cluster.ApiServer;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
-import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.Writers;
 import dev.cetera.lab.interop.CommandLines.Line;
 import dev.cetera.testkit.Await;
+import dev.cetera.testkit.LoopbackPorts;
 import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
@@ -311,7 +311,7 @@ class BackupInteropTest {
                 "name", restored.name(),
                 "peer", restored.peerUrl(),
                 "all", restored.name() + "=" + restored.peerUrl()));
-        try (var freePort = Ports.reserve()) {
+        try (var freePort = LoopbackPorts.reserve()) {
             variables.put("metrics", "127.0.0.1:" + freePort.getLocalPort());
         }
         var backup = scope.closing(shell(dir, variables, "exec " + blocks.getFirst()));

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
-import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.lab.interop.CommandLines.Line;
 import dev.cetera.lab.interop.CommandLines.Result;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.DnsServer;
+import dev.cetera.testkit.LoopbackPorts;
 import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import java.util.ArrayList;
@@ -255,7 +255,7 @@ class CeteractlV2InteropTest {
     @Test
     void v2ErrorsForAnUnreachableClusterMatchEtcdctl() throws Exception {
         String endpoint;
-        try (var reserved = Ports.reserve()) {
+        try (var reserved = LoopbackPorts.reserve()) {
             endpoint = "http://127.0.0.1:" + reserved.getLocalPort();
         }
         for (var line :

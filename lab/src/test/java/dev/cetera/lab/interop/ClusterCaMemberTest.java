@@ -12,8 +12,8 @@ import dev.cetera.config.Config;
 import dev.cetera.embed.Cetera;
 import dev.cetera.endpoint.TlsContexts;
 import dev.cetera.lab.cluster.Cluster;
-import dev.cetera.lab.cluster.Ports;
 import dev.cetera.testkit.Await;
+import dev.cetera.testkit.LoopbackPorts;
 import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.CommonName;
 import java.io.IOException;
@@ -254,8 +254,8 @@ class ClusterCaMemberTest {
     }
 
     private void start(String... extraFlags) throws Exception {
-        try (var client = Ports.reserve();
-                var peer = Ports.reserve()) {
+        try (var client = LoopbackPorts.reserve();
+                var peer = LoopbackPorts.reserve()) {
             clientPort = client.getLocalPort();
             peerPort = peer.getLocalPort();
         }

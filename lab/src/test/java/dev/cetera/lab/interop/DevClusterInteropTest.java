@@ -3,9 +3,9 @@ package dev.cetera.lab.interop;
 import static dev.cetera.lab.cluster.Cluster.WAIT_TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Await;
+import dev.cetera.testkit.LoopbackPorts;
 import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -108,7 +108,7 @@ class DevClusterInteropTest {
         int first = 0;
         int next = 0;
         while (next - first < count) {
-            try (var socket = Ports.reserve()) {
+            try (var socket = LoopbackPorts.reserve()) {
                 first = socket.getLocalPort() == next ? first : socket.getLocalPort();
                 next = socket.getLocalPort() + 1;
             }

@@ -21,11 +21,11 @@ import dev.cetera.lab.cluster.AgeKeyFile;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
-import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.prometheus.MemberMetrics;
 import dev.cetera.testkit.Await;
+import dev.cetera.testkit.LoopbackPorts;
 import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
@@ -267,7 +267,7 @@ class MonitoringInteropTest {
     /// Starts a recorder with a spool, waits for its first snapshot, and returns the address of its metrics.
     private String startRecorder(Cluster cluster, ClusterTls tls) throws Exception {
         String address;
-        try (var freePort = Ports.reserve()) {
+        try (var freePort = LoopbackPorts.reserve()) {
             address = "127.0.0.1:" + freePort.getLocalPort();
         }
         var directory = scope.directory();

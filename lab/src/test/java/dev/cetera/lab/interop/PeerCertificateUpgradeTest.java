@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.config.Config;
 import dev.cetera.embed.Cetera;
-import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.interop.CommandLines.Line;
+import dev.cetera.testkit.LoopbackPorts;
 import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
@@ -69,7 +69,7 @@ class PeerCertificateUpgradeTest {
     }
 
     private static int freePort() throws IOException {
-        try (var socket = Ports.reserve()) {
+        try (var socket = LoopbackPorts.reserve()) {
             return socket.getLocalPort();
         }
     }

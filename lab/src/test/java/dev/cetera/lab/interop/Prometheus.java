@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.cluster.ReferencePrograms;
+import dev.cetera.testkit.LoopbackPorts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -25,7 +25,7 @@ final class Prometheus implements AutoCloseable {
 
     /// Starts the server, and returns before it responds.
     Prometheus(Path directory, String configuration) throws IOException {
-        try (var freePort = Ports.reserve()) {
+        try (var freePort = LoopbackPorts.reserve()) {
             address = "127.0.0.1:" + freePort.getLocalPort();
         }
         process = new ProcessBuilder(

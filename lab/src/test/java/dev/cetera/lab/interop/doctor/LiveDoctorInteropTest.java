@@ -12,10 +12,10 @@ import dev.cetera.ctl.doctor.Finding;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
-import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.Ceteractl;
 import dev.cetera.testkit.Await;
+import dev.cetera.testkit.LoopbackPorts;
 import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
@@ -120,7 +120,7 @@ class LiveDoctorInteropTest {
         assertThat(ctl.doctor("").findings())
                 .allMatch(finding -> finding.check().matches("slow-disk|open-to-web-pages"));
         String closedEndpointFlag;
-        try (var reserved = Ports.reserve()) {
+        try (var reserved = LoopbackPorts.reserve()) {
             closedEndpointFlag = "--endpoints=127.0.0.1:" + reserved.getLocalPort();
         }
         assertThat(ctl.withFlags(closedEndpointFlag).doctor("").faults())
@@ -309,7 +309,7 @@ class LiveDoctorInteropTest {
             return;
         }
         // A second voter that never starts costs the quorum, without which nobody can log in.
-        try (var unused = Ports.reserve()) {
+        try (var unused = LoopbackPorts.reserve()) {
             ctl.withFlags("--user=root:secret")
                     .runOk("member add absent --peer-urls https://127.0.0.1:" + unused.getLocalPort());
             cluster.eventually(

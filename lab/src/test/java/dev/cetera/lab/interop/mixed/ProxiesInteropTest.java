@@ -8,9 +8,9 @@ import dev.cetera.client.KeyRange;
 import dev.cetera.client.WatchOption;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
-import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
+import dev.cetera.testkit.LoopbackPorts;
 import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -38,7 +38,7 @@ class ProxiesInteropTest {
         var log = scope.directory().resolve(command + ".log");
         var commandLine = new ArrayList<>(program.command());
         String address;
-        try (var port = Ports.reserve()) {
+        try (var port = LoopbackPorts.reserve()) {
             address = "127.0.0.1:" + port.getLocalPort();
         }
         commandLine.addAll(List.of(command, "start", "--listen-addr=" + address));

@@ -6,8 +6,8 @@ import static java.nio.file.StandardOpenOption.CREATE;
 
 import com.google.gson.JsonElement;
 import dev.cetera.lab.cluster.Cluster;
-import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.testkit.LoopbackPorts;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
@@ -66,7 +66,7 @@ final class Kubelet implements AutoCloseable {
         this.controlPlane = controlPlane;
         directory = Files.createDirectory(root.resolve("kubelet"));
         for (var port : List.of(":2379", ":2380", ":2381")) {
-            try (var freePort = Ports.reserve()) {
+            try (var freePort = LoopbackPorts.reserve()) {
                 ports.put(port, ":" + freePort.getLocalPort());
             }
         }
