@@ -60,6 +60,9 @@ final class Leader implements RoleState {
     /// The sequence number of the oldest outstanding write at the last quorum check. Used to detect a stalled disk.
     private long oldestWriteAtCheck;
 
+    /// The last index at that check, if a quorum of peers was then ahead of this member's disk.
+    private long laggingIndexAtCheck = Long.MAX_VALUE;
+
     enum TickResult {
         REMAIN_LEADER,
         STEP_DOWN
@@ -461,11 +464,13 @@ final class Leader implements RoleState {
     }
 
     /// Returns whether a quorum has been active since the last check and the local disk has not stalled for that
-    /// whole period. A leader with a stalled disk steps down so that a healthy member can take over. Resets the
-    /// activity flags.
+    /// whole period. A leader with a stalled disk steps down only if its peers have meanwhile synced its log:
+    /// if all disks are slow, an election would take longer than the sync. Resets the activity flags.
     private boolean checkQuorumAndDisk() {
+        long peerMatch = peerQuorumMatch();
         boolean diskStalled =
-                !members.isOnlyVoter(config.id()) && writeTracker.oldestOutstandingSequence() == oldestWriteAtCheck;
+                writeTracker.oldestOutstandingSequence() == oldestWriteAtCheck && peerMatch >= laggingIndexAtCheck;
+        laggingIndexAtCheck = peerMatch > writeTracker.durableIndex() ? log.lastIndex() : Long.MAX_VALUE;
         oldestWriteAtCheck = writeTracker.isIdle() ? 0 : writeTracker.oldestOutstandingSequence();
         var voteResult = members.voteResult(id -> {
             var progress = peer(id);

@@ -184,6 +184,8 @@ final class ExtraRulesObserver implements FakeCluster.Observer {
 
     void tick(FakeMember member) {
         var before = member.raft().status();
+        long peerIndex = member.raft().peerQuorumIndex();
+        boolean isBehindPeers = peerIndex > member.raft().durableIndex();
         member.raft().tick();
         var after = member.raft().status();
         var members = members(member);
@@ -198,7 +200,9 @@ final class ExtraRulesObserver implements FakeCluster.Observer {
         long write = oldest == null || members.isOnlyVoter(member.id)
                 ? 0
                 : oldest.token().sequence();
-        leadership.stalledTicks = write != 0 && write == leadership.oldestWrite ? leadership.stalledTicks + 1 : 0;
+        boolean arePeersPrompt = isBehindPeers && peerIndex == before.lastIndex();
+        leadership.stalledTicks =
+                arePeersPrompt && write != 0 && write == leadership.oldestWrite ? leadership.stalledTicks + 1 : 0;
         leadership.oldestWrite = write;
         leadership.ticks++;
         int timeout = member.config().electionTicks();
@@ -213,6 +217,11 @@ final class ExtraRulesObserver implements FakeCluster.Observer {
                     id -> id == member.id
                             || leadership.lastResponseTicks.getOrDefault(id, Long.MIN_VALUE) >= windowStart);
             count(Rule.STALLED_LEADER_STEPS_DOWN, isQuorumActive && write != 0);
+            if (isQuorumActive && write != 0) {
+                assertThat(isBehindPeers)
+                        .as("%s steps down for a disk that is behind a quorum", member.id)
+                        .isTrue();
+            }
         }
     }
 

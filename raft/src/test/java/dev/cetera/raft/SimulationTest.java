@@ -96,6 +96,28 @@ final class SimulationTest {
         return simulation;
     }
 
+    /// Stalls a member's disk. Now and then, everything else works promptly for some election timeouts.
+    private void stallDisk(FakeMember stalled, Random random) {
+        stalledMemberId = stalled.id;
+        if (!stalled.isUp() || random.nextInt(8) != 0) {
+            return;
+        }
+        stalled.raft().propose(new byte[] {'s'});
+        for (int tick = 0; tick < 3 * stalled.config().electionTicks() && stalled.isUp(); tick++) {
+            rules.tick(stalled);
+            for (var member : cluster.runningMembers()) {
+                cluster.checkAndTrace(member);
+                if (member.id != stalled.id) {
+                    member.persistAll();
+                }
+                member.processReady();
+            }
+            for (int n = 0; n < 30 && !cluster.inFlight.isEmpty(); n++) {
+                networkStep(random);
+            }
+        }
+    }
+
     private void step(Random random) {
         var running = cluster.runningMembers();
         int roll = random.nextInt(1000);
@@ -393,7 +415,7 @@ final class SimulationTest {
                 cluster.isPartitioned = (from, to) -> false;
                 stalledMemberId = 0;
             }
-            case 6 -> stalledMemberId = leaderOr(member, random).id;
+            case 6 -> stallDisk(leaderOr(member, random), random);
             default -> {
                 if (!member.isUp() && !stoppedIds.contains(member.id)) {
                     restart(member, random);

@@ -65,6 +65,11 @@ final class Invariants implements LogView.Listener {
 
         long walStalledSince;
 
+        /// An index that the leader had at `commitTargetSince`, and is yet to commit.
+        long commitTarget;
+
+        long commitTargetSince;
+
         CheckedPrefix(int incarnation) {
             this.incarnation = incarnation;
         }
@@ -469,12 +474,16 @@ final class Invariants implements LogView.Listener {
                         + activeVoters + " are recently active");
     }
 
-    /// Checks that a leader with peers steps down if it cannot write to its WAL.
+    /// Checks that a leader steps down if it cannot write to its WAL, while its peers commit promptly without it.
     private void checkLeaderWrites(Host host, CheckedPrefix prefix) {
         var status = host.state().status();
         long lastWalIndex = host.log().lastIndex();
-        boolean isWaitingForWal =
-                status.role() == Role.LEADER && status.lastIndex() > lastWalIndex && prefix.voters.size() > 1;
+        if (status.commit() >= Math.min(prefix.commitTarget, status.lastIndex())) {
+            prefix.commitTarget = status.lastIndex();
+            prefix.commitTargetSince = eventQueue.now();
+        }
+        boolean arePeersPrompt = eventQueue.now() - prefix.commitTargetSince < 300 * EventQueue.MILLISECOND;
+        boolean isWaitingForWal = status.role() == Role.LEADER && status.commit() > lastWalIndex && arePeersPrompt;
         if (!isWaitingForWal || lastWalIndex != prefix.lastWalIndex) {
             prefix.lastWalIndex = lastWalIndex;
             prefix.walStalledSince = eventQueue.now();
