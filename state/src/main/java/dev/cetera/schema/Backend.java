@@ -71,6 +71,9 @@ public final class Backend implements Closeable {
     /// Whether a defragmentation is copying the file. Set under `commitLock`, so no purge overlaps the copy.
     private volatile boolean defragmenting;
 
+    /// Whether a bolt commit is in progress. Written under `commitLock`.
+    private volatile boolean committing;
+
     private volatile boolean defragmentationStopped;
     private volatile Consumer<CommitPhases> commitObserver = _ -> {};
 
@@ -232,6 +235,12 @@ public final class Backend implements Closeable {
         return committedIndex;
     }
 
+    /// Returns 0 unless a commit is writing the file, and otherwise a number that changes with each completed sync. A
+    /// commit that waits at its [CommitBarrier] is not writing yet.
+    public long commitStep() {
+        return committing ? bolt.syncCount() + 1 : 0;
+    }
+
     /// Returns the main revision up to which all revisions are committed.
     public long committedRevision() {
         return committedRevision;
@@ -296,8 +305,10 @@ public final class Backend implements Closeable {
         commitLock.lock();
         try {
             requireWritable();
+            committing = true;
             return !defragmenting && bolt.shrink();
         } finally {
+            committing = false;
             commitLock.unlock();
         }
     }
@@ -352,7 +363,12 @@ public final class Backend implements Closeable {
 
     private void commit(WriteTx tx, Annotation result) throws IOException {
         tx.annotate(result.encode());
-        tx.commit();
+        committing = true;
+        try {
+            tx.commit();
+        } finally {
+            committing = false;
+        }
         annotation = result;
         annotationDirty = false;
         commitObserver.accept(bolt.lastCommit());

@@ -16,6 +16,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /// An open bolt database. Thread-safe: it allows one [WriteTx] and any number of [ReadTx] at a time. The write lock is
@@ -28,6 +29,7 @@ public final class Bolt implements Closeable {
     private final FileLength fileLength;
     private final PageWriter pageWriter;
     private final Semaphore writeLock = new Semaphore(1);
+    private final AtomicLong syncs = new AtomicLong();
 
     private volatile CommitVersion newestVersion;
     private volatile boolean closed;
@@ -295,7 +297,7 @@ public final class Bolt implements Closeable {
         try {
             spill.writeAhead(pageWriter);
             stage = CommitStage.UNKNOWN;
-            file.file().sync();
+            sync();
             stage = CommitStage.DONE;
             return uncommitted;
         } catch (IOException e) {
@@ -332,9 +334,9 @@ public final class Bolt implements Closeable {
             mapping = mappingFor(meta, tx.current());
             spill.writeTo(pageWriter);
             stage = CommitStage.UNKNOWN;
-            file.file().sync();
+            sync();
             writeMeta(meta);
-            file.file().sync();
+            sync();
             spill.commit(base.meta().txid());
             pageMap = nextMap;
             advanceRelocation.run();
@@ -489,5 +491,15 @@ public final class Bolt implements Closeable {
         } finally {
             writeLock.release();
         }
+    }
+
+    private void sync() throws IOException {
+        file.file().sync();
+        syncs.incrementAndGet();
+    }
+
+    /// Returns the number of syncs that write transactions have completed. Thread-safe.
+    public long syncCount() {
+        return syncs.get();
     }
 }
