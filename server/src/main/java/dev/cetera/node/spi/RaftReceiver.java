@@ -25,6 +25,9 @@ public interface RaftReceiver {
     /// loss.
     boolean receive(Message message);
 
+    /// Reports that a part of a message from `member` has arrived. A large one takes seconds on a slow link.
+    default void receiving(long member) {}
+
     /// Returns whether so many entries wait for the WAL that further appends will soon be dropped.
     default boolean isCongested() {
         return false;

@@ -152,4 +152,9 @@ public final class AppendFrameReader implements FrameReader {
         frameBytes += size;
         return (int) size;
     }
+
+    @Override
+    public boolean isInMessage() {
+        return nextField != FrameField.FRAME_TYPE;
+    }
 }

@@ -13,4 +13,7 @@ public interface FrameReader {
 
     /// Consumes all of `in` and passes each completed message to `consumer`.
     void read(ByteBuf in, Consumer<Decoded> consumer) throws MalformedException;
+
+    /// Returns whether the bytes so far end inside a message.
+    boolean isInMessage();
 }

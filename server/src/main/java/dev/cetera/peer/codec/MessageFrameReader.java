@@ -48,4 +48,9 @@ public final class MessageFrameReader implements FrameReader {
     public int messageLength() {
         return messageLength;
     }
+
+    @Override
+    public boolean isInMessage() {
+        return inMessage;
+    }
 }

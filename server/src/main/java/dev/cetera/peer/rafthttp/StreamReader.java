@@ -232,6 +232,9 @@ final class StreamReader {
             peerContext.metrics().peers.received(peerId, bytes.readableBytes());
             try {
                 reader.read(bytes, this::deliver);
+                if (reader.isInMessage()) {
+                    peerContext.raftReceiver().receiving(peerId);
+                }
             } catch (MalformedException e) {
                 end("read", String.valueOf(e.getMessage()));
             }
