@@ -62,7 +62,7 @@ record MetricsBinder(Metrics metrics) {
                 () -> engine.state().membership().members().stream()
                         .map(Member::id)
                         .toList(),
-                id -> engine.failover().cutLinks().contains(id));
+                id -> engine.state().health().current().cutLinks().contains(id));
         backend.setCommitObserver(phases -> {
             metrics.disk.commitRebalance.observeNanos(phases.rebalanceNanos());
             metrics.disk.commitSpill.observeNanos(phases.spillNanos());

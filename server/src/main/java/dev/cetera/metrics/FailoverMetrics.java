@@ -13,6 +13,7 @@ public final class FailoverMetrics {
     public final Counter refusedCalls;
     public final Counter earlyApplies;
     public final Gauge slowDisk;
+    public final Gauge stalled;
     public final Gauge unavailable;
 
     private final Registry registry;
@@ -24,7 +25,10 @@ public final class FailoverMetrics {
         repeatedProposals = action(registry, "repeated_proposal");
         refusedCalls = action(registry, "refused_call");
         earlyApplies = action(registry, "early_apply");
-        slowDisk = registry.gauge("cetera_failover_slow_disk", "Whether WAL writes are slow or hang: 1, else 0.");
+        slowDisk = registry.gauge("cetera_failover_slow_disk", "Whether a disk is slow or hangs: 1, else 0.");
+        stalled = registry.gauge(
+                "cetera_failover_stalled",
+                "Whether a hung or full disk keeps the member from counting towards the quorum: 1, else 0.");
         unavailable =
                 registry.gauge("cetera_failover_unavailable", "Whether the member redirects its clients: 1, else 0.");
     }

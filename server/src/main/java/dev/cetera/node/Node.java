@@ -123,6 +123,8 @@ public interface Node extends PeerRequestHandler {
 
     Availability availability();
 
+    MemberHealth health();
+
     /// Registers a listener that runs once, after a prolonged period without a known leader. It must not block.
     void addNoLeaderListener(Runnable listener);
 

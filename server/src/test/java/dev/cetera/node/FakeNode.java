@@ -81,6 +81,7 @@ import org.jspecify.annotations.Nullable;
 public final class FakeNode implements Node, AutoCloseable {
     private final Availability availability =
             new Availability(TimeSource.system(), 7_000_000_000L, Runnable::run, new Counter());
+    private final MemberHealth health = new MemberHealth(TimeSource.system(), 7_000_000_000L);
     public volatile @Nullable String divergence;
     public volatile Version release = Releases.DEFAULT;
     public volatile boolean downgrading;
@@ -656,5 +657,10 @@ public final class FakeNode implements Node, AutoCloseable {
     @Override
     public Availability availability() {
         return availability;
+    }
+
+    @Override
+    public MemberHealth health() {
+        return health;
     }
 }

@@ -112,6 +112,9 @@ public final class ClusterStatusPrinter {
                 .raw(member.getAutopilot())
                 .name("clientURLs")
                 .raw(jsonArray(member.getClientURLsList()));
+        if (member.getFaultsCount() > 0) {
+            json.name("faults").raw(jsonArray(member.getFaultsList()));
+        }
         if (member.hasClusterCa()) {
             json.name("clusterCA").raw(json(member.getClusterCa()));
         }

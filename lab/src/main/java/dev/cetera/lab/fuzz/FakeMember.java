@@ -22,6 +22,7 @@ import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.RangeBatch;
 import dev.cetera.node.Availability;
 import dev.cetera.node.Callback;
+import dev.cetera.node.MemberHealth;
 import dev.cetera.node.Node;
 import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.StreamedResponse;
@@ -62,6 +63,9 @@ final class FakeMember implements InvocationHandler {
         }
         if (method.getReturnType() == Availability.class) {
             return new Availability(TimeSource.system(), 0, Runnable::run, new Counter());
+        }
+        if (method.getReturnType() == MemberHealth.class) {
+            return new MemberHealth(TimeSource.system(), 0);
         }
         if (method.getName().equals("isAuthEnabled")) {
             return false;

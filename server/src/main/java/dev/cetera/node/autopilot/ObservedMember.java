@@ -31,6 +31,18 @@ record ObservedMember(
         return new ObservedMember(named, report, lag, partitioned, hasEtcdData);
     }
 
+    ObservedMember asStalled() {
+        if (report == null || report.getStalled()) {
+            return this;
+        }
+        var stalled = report.toBuilder().setStalled(true);
+        if (report.getActivity().isEmpty()) {
+            var fault = "not acknowledging the leader's entries";
+            stalled.addFaults(fault).setActivity(fault);
+        }
+        return new ObservedMember(member, stalled.build(), lag, partitioned, hasEtcdData);
+    }
+
     long id() {
         return member.id();
     }

@@ -6,6 +6,7 @@ import dev.cetera.api.ceterapb.SelfCheck;
 import dev.cetera.cluster.Member;
 import dev.cetera.config.Clustering;
 import dev.cetera.config.MemberSetting;
+import dev.cetera.node.Assessment;
 import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.bootstrap.ClusterHistory;
 import dev.cetera.node.engine.Engine;
@@ -49,20 +50,13 @@ public final class Observer {
     /// @param activity supplies [MemberReport#getActivity]
     static Observer of(Engine engine, Supplier<String> activity, Supplier<ClusterHistory> history) {
         return new Observer(
-                engine.state(),
-                engine.tasks()::isPublished,
-                engine::isBehind,
-                engine.failover()::faults,
-                engine.environment(),
-                activity,
-                history);
+                engine.state(), engine.tasks()::isPublished, engine::isBehind, engine.environment(), activity, history);
     }
 
     private Observer(
             MemberState state,
             BooleanSupplier isPublished,
             BooleanSupplier isBehind,
-            Supplier<List<String>> faults,
             NodeEnvironment environment,
             Supplier<String> activity,
             Supplier<ClusterHistory> history) {
@@ -74,7 +68,7 @@ public final class Observer {
         this.history = history;
         this.activity = () -> {
             var catchUp = environment.catchUp().current();
-            var parts = new ArrayList<>(faults.get());
+            var parts = new ArrayList<>(state.health().current().faults());
             parts.add(catchUp == null ? activity.get() : catchUp.description());
             parts.remove("");
             return String.join(", and ", parts);
@@ -84,6 +78,7 @@ public final class Observer {
     public MemberReport report() {
         var config = state.config();
         var memory = state.machine().memory();
+        var health = state.health().current();
         var clusterHistory = history.get();
         var report = MemberReport.newBuilder();
         var clusterCa = peerClient.clusterCa();
@@ -105,7 +100,10 @@ public final class Observer {
                 .setOutOfMemory(memory.usedBytes() > memory.limitBytes())
                 .setActivity(activity.get())
                 .setStarting(!isPublished.getAsBoolean())
-                .setStalled(isBehind.getAsBoolean())
+                .setStalled(isBehind.getAsBoolean() || health.durability() == Assessment.Verdict.FAIL)
+                .addAllFaults(health.faults())
+                .addAllStalledIDs(health.stalledMembers())
+                .addAllSuccessorIDs(health.successors())
                 .setClusterID(state.clusterId())
                 .addAllHistory(clusterHistory.members())
                 .addAllTokenHashes(clusterHistory.tokenHashes())
@@ -154,11 +152,22 @@ public final class Observer {
                         (observed, confirmedCandidates) -> new Observation(
                                 state.memberId(),
                                 state.status().leader(),
-                                withNames(observed),
+                                withStalls(withNames(observed)),
                                 membership.removed(),
                                 learnerLimit(),
                                 confirmedCandidates,
                                 state.machine().alarms().list()));
+    }
+
+    /// Marks the members that another reports as stalled. etcd and older builds do not report that themselves.
+    private static List<ObservedMember> withStalls(List<ObservedMember> observed) {
+        var stalled = observed.stream()
+                .flatMap(member -> Stream.ofNullable(member.report()))
+                .flatMap(report -> report.getStalledIDsList().stream())
+                .toList();
+        return observed.stream()
+                .map(member -> stalled.contains(member.id()) ? member.asStalled() : member)
+                .toList();
     }
 
     /// Restores the names under which members were added, from the history of any member. Snapshots contain only the

@@ -25,6 +25,9 @@ final class StatusResponses {
         for (var observed : cluster.members()) {
             response.addMembers(describe(observed, cluster.leader()));
             var report = observed.report();
+            if (report != null && observed.id() == cluster.leader()) {
+                response.addAllSuccessorIDs(report.getSuccessorIDsList());
+            }
             if (report != null && !report.getActivity().isEmpty()) {
                 response.addActivities("member " + observed + " is " + report.getActivity());
             }
@@ -42,6 +45,9 @@ final class StatusResponses {
         var voterRole = member.id() == leader ? MemberStatus.Role.LEADER : MemberStatus.Role.FOLLOWER;
         var status = MemberStatus.newBuilder();
         var report = observed.report();
+        if (report != null) {
+            status.addAllFaults(report.getFaultsList());
+        }
         if (report != null && report.hasClusterCa()) {
             status.setClusterCa(report.getClusterCa());
         }

@@ -8,6 +8,7 @@ import dev.cetera.heap.HeapShare;
 import dev.cetera.node.apply.AppliedState;
 import dev.cetera.node.apply.ApplyBackpressure;
 import dev.cetera.node.apply.Committer;
+import dev.cetera.node.failover.BackendState;
 import dev.cetera.node.raft.RaftState;
 import dev.cetera.node.raft.UnappliedBytes;
 import dev.cetera.node.spi.NodeEnvironment;
@@ -16,7 +17,7 @@ import dev.cetera.raft.Message;
 /// Decides when writes and appends are delayed or rejected, because the backend or the applier is behind.
 ///
 /// Thread-safe: it only reads what the loops publish.
-final class Backpressure {
+final class Backpressure implements BackendState {
     /// The limit on a leader's uncommitted entries. Bounds the memory of a partitioned leader until it steps down.
     static final long MAX_UNCOMMITTED_BYTES = HeapPlan.CURRENT.bytes(Budget.UNCOMMITTED_ENTRIES);
 
@@ -83,19 +84,26 @@ final class Backpressure {
                 || applier.isDiskFull();
     }
 
-    /// Returns a number that changes whenever the backend makes progress. The steps of a transaction that is rolled
-    /// back for lack of disk space are none.
-    long backendProgress() {
+    @Override
+    public long commitStep() {
+        return machine.backend().commitStep();
+    }
+
+    /// The steps of a transaction that is rolled back for lack of disk space are no progress.
+    @Override
+    public long backendProgress() {
         return machine.backend().committedIndex()
                 + (applier.isDiskFull() ? 0 : machine.store().spillSteps());
     }
 
-    boolean isDiskFull() {
+    @Override
+    public boolean isDiskFull() {
         return committer.isDiskFull() || applier.isDiskFull();
     }
 
-    /// Returns whether new writes are delayed. Entries accumulate in memory while a large one is being applied.
-    boolean writesMustWait() {
+    /// Entries accumulate in memory while a large one is being applied.
+    @Override
+    public boolean writesMustWait() {
         return isBackendBehind() || unapplied.total() > MAX_UNCOMMITTED_BYTES;
     }
 
@@ -106,8 +114,8 @@ final class Backpressure {
                 || machine.store().isIndexFull();
     }
 
-    /// Returns whether the backend holds up writes, because it is behind or a large transaction is spilling to it.
-    boolean isBackendBusy() {
+    @Override
+    public boolean isBackendBusy() {
         return isBackendBehind() || machine.store().isSpilling();
     }
 }

@@ -1,5 +1,6 @@
 package dev.cetera.node.engine;
 
+import dev.cetera.node.MemberHealth;
 import dev.cetera.node.SortMemory;
 import dev.cetera.node.apply.AppliedState;
 import dev.cetera.node.apply.Applier;
@@ -174,7 +175,8 @@ final class Components {
                 applied,
                 () -> readiness.readyVersion(walEffects.newestSnapshot().index(), raftState.firstIndex()),
                 backpressure::isOutOfDiskSpace,
-                divergenceCheck);
+                divergenceCheck,
+                new MemberHealth(time, timeoutNanos));
 
         // Proposals and background tasks
         requestIds = new RequestIdGenerator(memberId, time.unixNanos() / 1_000_000);
@@ -191,7 +193,10 @@ final class Components {
         timeoutClassifier =
                 new TimeoutClassifier(memberId, transport, members::current, state::status, config.electionNanos());
         sortMemory = new SortMemory(machine.responseBudget(), limits.state().sortBytes(), time, timeoutNanos);
-        var reports = new ReleaseUpgrader.Reports(() -> peerReleases.fetchAll(state.versions()), state::confState);
+        var reports = new ReleaseUpgrader.Reports(
+                () -> peerReleases.fetchAll(state.versions()),
+                state::confState,
+                () -> state.health().current().stalledMembers());
         tasks = new BackgroundTasks(
                 config,
                 memberId,
@@ -210,6 +215,8 @@ final class Components {
                 memberId,
                 config,
                 environment,
+                state.health(),
+                backpressure,
                 () -> tasks.isPublished() && state.divergence() == null && !backpressure.isBehind());
         machine.backend().setCommitBarrier(failover.barrier());
 
@@ -270,7 +277,7 @@ final class Components {
                 time);
         loops.setHandlers(raftLoop, walWriter, applier, committer, walReader);
         shutdown.onStop(proposer::close, reads::close, tasks::close, transfers::close, sortMemory::close);
-        shutdown.onStop(failover.availability()::close);
+        shutdown.onStop(failover.availability()::close, state.health()::close);
         shutdown.onFailure(failover.barrier()::abort);
         loops.all().forEach(loop -> shutdown.onFailure(loop::requestStop));
     }

@@ -3,6 +3,7 @@ package dev.cetera.node.engine;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.cluster.Membership;
 import dev.cetera.config.ReleaseDefaults;
+import dev.cetera.node.MemberHealth;
 import dev.cetera.node.Progress;
 import dev.cetera.node.apply.AppliedState;
 import dev.cetera.node.bootstrap.Bootstrap;
@@ -35,6 +36,7 @@ public final class MemberState {
     private final Supplier<@Nullable Version> readyVersion;
     private final BooleanSupplier isOutOfDiskSpace;
     private final DivergenceCheck divergenceCheck;
+    private final MemberHealth health;
     private final AtomicLong slowCallNanos;
 
     MemberState(
@@ -46,7 +48,8 @@ public final class MemberState {
             AppliedState applied,
             Supplier<@Nullable Version> readyVersion,
             BooleanSupplier isOutOfDiskSpace,
-            DivergenceCheck divergenceCheck) {
+            DivergenceCheck divergenceCheck,
+            MemberHealth health) {
         this.config = config;
         this.memberId = result.memberId();
         this.clusterId = result.clusterId();
@@ -58,6 +61,7 @@ public final class MemberState {
         this.readyVersion = readyVersion;
         this.isOutOfDiskSpace = isOutOfDiskSpace;
         this.divergenceCheck = divergenceCheck;
+        this.health = health;
         var threshold = new AtomicLong(new ReleaseDefaults(config.settings(), release.get()).slowCallNanos());
         release.onChange(next -> threshold.set(new ReleaseDefaults(config.settings(), next).slowCallNanos()));
         this.slowCallNanos = threshold;
@@ -112,6 +116,10 @@ public final class MemberState {
 
     public Progress progress() {
         return applied.progress();
+    }
+
+    public MemberHealth health() {
+        return health;
     }
 
     /// See [dev.cetera.node.Node#diskError].

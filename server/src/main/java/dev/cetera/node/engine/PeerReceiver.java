@@ -64,6 +64,11 @@ final class PeerReceiver implements RaftReceiver {
     }
 
     @Override
+    public void receiving(long member) {
+        components.failover.onPartialMessage(member);
+    }
+
+    @Override
     public boolean isCongested() {
         return components.inboundFilter.isCongested();
     }

@@ -5,7 +5,6 @@ import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.apply.Applier;
 import dev.cetera.node.apply.Committer;
-import dev.cetera.node.raft.DiskStallStepDown;
 import dev.cetera.node.raft.InitialTickAdvance;
 import dev.cetera.node.raft.RaftLogger;
 import dev.cetera.node.raft.RaftLoop;
@@ -22,7 +21,6 @@ public final class Timers {
     private final TimeSource time;
     private final RaftTransport transport;
     private final InitialTickAdvance initialTickAdvance;
-    private final DiskStallStepDown diskStallStepDown;
     private final boolean checksDivergence;
 
     /// Whether a tick is queued for the raft loop. Queuing a second one would make raft's timers run fast.
@@ -37,13 +35,6 @@ public final class Timers {
         this.time = components.environment.time();
         this.transport = components.environment.transport();
         this.initialTickAdvance = new InitialTickAdvance(state.memberId(), state.config(), time.nanos());
-        this.diskStallStepDown = new DiskStallStepDown(
-                state::status,
-                components.backpressure::isBackendBusy,
-                components.backpressure::isDiskFull,
-                components.backpressure::backendProgress,
-                () -> components.loops.raft(new RaftLoop.Input.StepDown()),
-                time.nanos());
         this.checksDivergence =
                 FeatureGate.DIVERGENCE_CHECK.isEnabled(state.config().settings());
     }
@@ -61,6 +52,7 @@ public final class Timers {
         }
         components.removalHandler.check(now, state.status().role() == Role.LEADER);
         components.tasks.tick(now);
+        state.health().tick();
         components.failover.availability().tick(now); // last, so that a stream that requires a leader gets etcd's error
     }
 
@@ -119,8 +111,6 @@ public final class Timers {
                 components.walEffects.newestSnapshot().index(), now)) {
             loops.apply(new Applier.Task.RetrySnapshot());
         }
-        // Runs before anything is proposed, because leadership is transferred only when the peers have the entire log.
-        diskStallStepDown.check(now);
         components.tasks.sweep(now);
         var _ = state.peerReleases().refresh();
         components.resumeApplying.run();

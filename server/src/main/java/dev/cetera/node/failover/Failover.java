@@ -5,78 +5,62 @@ import dev.cetera.config.FeatureGate;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.FailoverMetrics;
+import dev.cetera.node.Assessment;
 import dev.cetera.node.Availability;
 import dev.cetera.node.Availability.State;
+import dev.cetera.node.MemberHealth;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.Message;
 import dev.cetera.raft.Raft;
-import dev.cetera.raft.Role;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Observes a member's links and disk, and acts on their faults. It does nothing if its feature gate is off.
+/// Drives the [HealthMonitor], publishes its results, and acts on them. With the feature gate off, it sends no reports,
+/// redirects no client and applies nothing early.
 ///
 /// Confined to the "raft" loop, except where noted.
 public final class Failover {
     private static final Log LOG = Log.of("failover");
 
-    /// The election timeouts after which a cut link is reported to the operator.
-    private static final int CUT_REPORT_TIMEOUTS = 5;
-
     private final boolean isEnabled;
     private final long self;
-    private final int electionTicks;
-    private final int linkTimeoutTicks;
+    private final Thresholds thresholds;
     private final RaftTransport transport;
     private final TimeSource time;
     private final FailoverMetrics metrics;
     private final BooleanSupplier isFitToLead;
-    private final PeerLinks links;
-    private final DiskMonitor disk;
+    private final MemberHealth health;
+    private final HealthMonitor monitor;
     private final HandoverPolicy handoverPolicy;
     private final Availability availability;
     private final WalBarrier barrier = new WalBarrier();
 
-    /// The ticks since this member was in contact with a leader or, as the leader, with a quorum.
-    private long leaderlessTicks;
-
-    /// A member serves no client before its first leader.
-    private boolean hasHadLeader;
-
-    /// The consecutive ticks for which a peer has served and this member has not.
-    private long excludedTicks;
-
-    /// A commit index that is yet to be applied, and the ticks since it was known.
-    private long applyTarget;
-
-    private long applyLagTicks;
     private long earlyIndex;
     private @Nullable HealthReport lastReport;
     private int ticksSinceReport;
 
-    private volatile long leaderCommit;
-    private volatile boolean hasSlowDisk;
-    private volatile List<Long> cutLinks = List.of();
-
     /// Creates the failover of member `self`.
     ///
     /// @param isFitToLead returns false if the member has a fault that this class does not observe
-    public Failover(long self, MemberConfig config, NodeEnvironment environment, BooleanSupplier isFitToLead) {
+    public Failover(
+            long self,
+            MemberConfig config,
+            NodeEnvironment environment,
+            MemberHealth health,
+            BackendState backend,
+            BooleanSupplier isFitToLead) {
         this.isEnabled = FeatureGate.FAST_FAILOVER.isEnabled(config.settings());
         this.self = self;
-        this.electionTicks = config.electionTicks();
-        this.linkTimeoutTicks = electionTicks / 2 + 1;
+        this.thresholds = Thresholds.of(config);
         this.transport = environment.transport();
         this.time = environment.time();
         this.metrics = environment.metrics().failover;
         this.isFitToLead = isFitToLead;
-        this.links = new PeerLinks(self, linkTimeoutTicks);
-        this.disk = new DiskMonitor(time.nanos());
-        this.handoverPolicy = new HandoverPolicy(links, electionTicks);
+        this.health = health;
+        this.monitor = new HealthMonitor(self, thresholds, environment, backend);
+        this.handoverPolicy = new HandoverPolicy(isEnabled, monitor, thresholds, metrics.handovers);
         this.availability =
                 new Availability(time, config.requestTimeoutNanos(), environment.readExecutor(), metrics.refusedCalls);
     }
@@ -97,34 +81,22 @@ public final class Failover {
 
     /// Records the commit index of an append, which this member may drop.
     public void onLeaderCommit(long index) {
-        leaderCommit = index;
+        monitor.onLeaderCommit(index);
     }
 
-    /// Returns the peers that other members reach and this one does not.
-    public List<Long> cutLinks() {
-        return cutLinks;
-    }
-
-    /// Returns the faults that clients may not notice, each as the end of the sentence "The member is ...".
-    public List<String> faults() {
-        var faults = new ArrayList<String>();
-        if (hasSlowDisk) {
-            faults.add("on a slow or hung disk");
-        }
-        cutLinks.forEach(peer -> faults.add("without a link to member " + MemberId.text(peer)));
-        return faults;
+    /// See [dev.cetera.node.spi.RaftReceiver#receiving].
+    public void onPartialMessage(long peer) {
+        monitor.links.onPartialMessage(peer);
     }
 
     // Events of the raft loop
 
     public void onMessage(Message message) {
-        if (isEnabled) {
-            links.onMessage(message);
-        }
+        monitor.links.onMessage(message);
     }
 
     public void onDisconnected(Raft raft, long peer) {
-        links.onDisconnected(peer);
+        monitor.links.onDisconnected(peer);
         if (isEnabled && raft.forgetLeader(peer)) {
             metrics.earlyElections.increment();
             LOG.info(
@@ -133,15 +105,11 @@ public final class Failover {
     }
 
     public void onWrite(long sequence) {
-        if (isEnabled) {
-            disk.onWrite(sequence, time.nanos());
-        }
+        monitor.wal.onWrite(sequence, time.nanos());
     }
 
     public void onDurable(long sequence) {
-        if (isEnabled) {
-            disk.onDurable(sequence, time.nanos());
-        }
+        monitor.wal.onDurable(sequence, time.nanos());
     }
 
     /// Returns whether a proposal to `leader` can be confined to the current term.
@@ -164,7 +132,7 @@ public final class Failover {
         long durable = raft.durableIndex();
         long commit = raft.status().commit();
         barrier.setDurable(durable);
-        if (commit > durable && !isWalCongested && disk.delaysClients(time.nanos())) {
+        if (commit > durable && !isWalCongested && monitor.wal.delaysClients(time.nanos())) {
             long previous = Math.max(earlyIndex, durable);
             earlyIndex = barrier.reserve(commit);
             raft.allowEarlyApply(earlyIndex);
@@ -176,39 +144,17 @@ public final class Failover {
     }
 
     public void tick(Raft raft) {
-        if (!isEnabled) {
-            return;
+        monitor.tick(raft);
+        if (isEnabled) {
+            updateAvailability(raft);
+            sendReport(raft);
         }
-        links.tick(raft.confState());
-        disk.tick(time.nanos());
-        var status = raft.status();
-        boolean hasApplied = status.applied() >= applyTarget;
-        applyLagTicks = hasApplied ? 0 : applyLagTicks + 1;
-        applyTarget = hasApplied ? Math.max(status.commit(), leaderCommit) : applyTarget;
-        hasHadLeader |= status.leader() != 0;
-        leaderlessTicks += hasHadLeader ? 1 : 0;
-        boolean isExcluded = availability.state() != State.SERVING && links.anyReport(HealthReport::isServing);
-        excludedTicks = isExcluded ? excludedTicks + 1 : 0;
-        updateAvailability(raft);
-        sendReport();
-        publishFaults();
-        var handover = handoverPolicy.tick(raft);
-        if (handover != null) {
-            metrics.handovers.increment();
-            LOG.warning("transferring leadership to " + MemberId.text(handover.target()) + ": " + handover.reason());
-            raft.transferLeader(handover.target());
-        }
+        publish(raft);
+        handoverPolicy.tick(raft);
     }
 
     private void updateAvailability(Raft raft) {
-        var status = raft.status();
-        if (status.role() == Role.LEADER) {
-            leaderlessTicks =
-                    Math.min(leaderlessTicks, Math.max(0, -raft.quorumValue(id -> -links.raftSilentTicks(id))));
-        } else if (status.leader() != 0) {
-            leaderlessTicks = Math.min(leaderlessTicks, links.raftSilentTicks(status.leader()));
-        }
-        var next = currentState(raft);
+        var next = monitor.updateState(raft);
         if (next == availability.state()) {
             return;
         }
@@ -219,38 +165,16 @@ public final class Failover {
         }
         metrics.unavailable.set(next.reason() == null ? 0 : 1);
         availability.set(next);
+        publish(raft);
     }
 
-    private State currentState(Raft raft) {
-        var previous = availability.state();
-        if (leaderlessTicks >= linkTimeoutTicks) {
-            // An election ends within two timeouts, and a handover for a cut link within one and a half.
-            boolean isCertain = previous == State.NO_QUORUM
-                    || leaderlessTicks > 2L * electionTicks
-                    || excludedTicks >= electionTicks
-                    || (leaderlessTicks > electionTicks && raft.quorumValue(id -> mayReach(id) ? 1 : 0) == 0);
-            return isCertain ? State.NO_QUORUM : State.IN_DOUBT;
-        }
-        boolean isBehind = previous == State.DISK_STALLED || (applyLagTicks > 0 && applyTarget > raft.durableIndex());
-        return isBehind && disk.stalledTicks() >= electionTicks ? State.DISK_STALLED : State.SERVING;
-    }
-
-    /// The silence of a peer that sends no reports means nothing.
-    private boolean mayReach(long member) {
-        return links.silentTicks(member) < electionTicks || !transport.supportsFailover(member);
-    }
-
-    private void sendReport() {
-        var peers = links.peers();
+    private void sendReport(Raft raft) {
+        var peers = monitor.links.peers();
         if (peers.isEmpty() || peers.size() > HealthReport.MAX_PEERS) {
             return;
         }
-        boolean isServing = hasHadLeader && availability.state() == State.SERVING;
-        // A new leader renews no lease until it has applied the earlier entries.
-        boolean canLead =
-                isServing && disk.promptTicks() >= electionTicks && applyLagTicks <= 1 && isFitToLead.getAsBoolean();
-        var report = links.ownReport(isServing, canLead);
-        if (++ticksSinceReport < electionTicks / 5 && report.equals(lastReport)) {
+        var report = monitor.report(raft, isFitToLead.getAsBoolean());
+        if (++ticksSinceReport < thresholds.report() && report.equals(lastReport)) {
             return;
         }
         ticksSinceReport = 0;
@@ -265,15 +189,14 @@ public final class Failover {
         }
     }
 
-    private void publishFaults() {
-        var before = faults();
-        hasSlowDisk = disk.isSlow();
-        cutLinks = links.peers().stream()
-                .filter(peer -> links.cutTicks(peer) >= (long) CUT_REPORT_TIMEOUTS * electionTicks)
-                .toList();
-        var after = faults();
+    private void publish(Raft raft) {
+        var before = health.current().faults();
+        var assessment = monitor.assess(raft, availability.state() == State.NO_QUORUM);
+        health.publish(assessment);
+        metrics.slowDisk.set(monitor.hasSlowDisk() ? 1 : 0);
+        metrics.stalled.set(assessment.durability() == Assessment.Verdict.FAIL ? 1 : 0);
+        var after = assessment.faults();
         if (!after.equals(before)) {
-            metrics.slowDisk.set(hasSlowDisk ? 1 : 0);
             after.stream()
                     .filter(fault -> !before.contains(fault))
                     .forEach(fault -> LOG.warning("this member is " + fault));

@@ -1,102 +1,119 @@
 package dev.cetera.node.failover;
 
 import dev.cetera.cluster.MemberId;
+import dev.cetera.logs.Log;
+import dev.cetera.metrics.Counter;
 import dev.cetera.raft.Raft;
 import dev.cetera.raft.Role;
-import java.util.Comparator;
-import java.util.List;
+/// Moves the leadership to a voter with a faster disk or more links. With failover turned off, it acts only on a
+/// backend that blocks writes, which would otherwise stop the whole cluster. Confined to the "raft" loop.
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
-/// Decides when a leader transfers leadership to a voter with a faster disk or more links. Confined to the "raft" loop.
 final class HandoverPolicy {
-    /// The election timeouts after a handover in which this member starts no other.
-    private static final int PAUSE_TIMEOUTS = 10;
+    private static final Log LOG = Log.of("failover");
 
-    /// The election timeouts that a peer has to connect to the leader after it has connected to another member.
-    private static final int CONNECT_TIMEOUTS = 5;
-
-    record Handover(long target, String reason) {}
-
+    private final boolean isFailoverEnabled;
     private final PeerLinks links;
-    private final int electionTicks;
+    private final BackendMonitor backend;
+    private final Successors successors;
+    private final Thresholds thresholds;
+    private final Counter handovers;
 
     private long previousPeerIndex;
     private long previousLastIndex;
     private long earlierLastIndex;
 
-    /// The consecutive ticks at which a quorum was prompt, and this member's disk was over a tick behind it.
-    private int diskLagTicks;
+    /// The consecutive ticks at which a quorum was prompt, and this member's WAL was over a tick behind it.
+    private int walLagTicks;
 
-    private int pauseTicks;
+    private long ticksSinceHandover = Integer.MAX_VALUE;
+    private boolean isSteppingDown;
 
-    HandoverPolicy(PeerLinks links, int electionTicks) {
-        this.links = links;
-        this.electionTicks = electionTicks;
+    HandoverPolicy(boolean isFailoverEnabled, HealthMonitor monitor, Thresholds thresholds, Counter handovers) {
+        this.isFailoverEnabled = isFailoverEnabled;
+        this.links = monitor.links;
+        this.backend = monitor.backend;
+        this.successors = monitor.successors;
+        this.thresholds = thresholds;
+        this.handovers = handovers;
     }
 
-    /// Returns the handover that is due at this tick, if any.
-    @Nullable
-    Handover tick(Raft raft) {
+    void tick(Raft raft) {
         long peerIndex = raft.peerQuorumIndex();
         boolean isQuorumPrompt = peerIndex >= earlierLastIndex;
-        diskLagTicks = isQuorumPrompt && raft.durableIndex() < previousPeerIndex ? diskLagTicks + 1 : 0;
+        walLagTicks = isQuorumPrompt && raft.durableIndex() < previousPeerIndex ? walLagTicks + 1 : 0;
         previousPeerIndex = peerIndex;
         earlierLastIndex = previousLastIndex;
         previousLastIndex = raft.lastIndex();
-        pauseTicks = Math.max(0, pauseTicks - 1);
-        if (pauseTicks > 0 || raft.status().role() != Role.LEADER || !raft.acceptsProposals()) {
-            return null;
+        ticksSinceHandover++;
+        boolean isBackendStalled = backend.blocksWrites() || backend.stalledTicks() >= thresholds.hung();
+        isSteppingDown &= isBackendStalled;
+        if (raft.status().role() != Role.LEADER
+                || !raft.acceptsProposals()
+                || links.peers().isEmpty()) {
+            return;
         }
-        // Just before a hung disk would make raft step down, which costs an election timeout.
-        var handover = diskLagTicks >= electionTicks - 2 ? forDisk(raft) : forLink(raft);
-        if (handover != null) {
-            pauseTicks = PAUSE_TIMEOUTS * electionTicks;
+        if (isBackendStalled) {
+            forBackend(raft);
+        } else if (isFailoverEnabled && !isPaused()) {
+            if (walLagTicks >= thresholds.walHandover()) {
+                transfer(raft, _ -> true, "this member's disk is much slower than those of a quorum");
+            } else {
+                forLink(raft);
+            }
         }
-        return handover;
     }
 
-    private @Nullable Handover forDisk(Raft raft) {
-        var needed = links.ownReport(true, true).connected();
-        return select(
-                raft,
-                id -> links.report(id) == null || canLead(id, needed),
-                "this member's disk is much slower than those of a quorum");
+    private boolean isPaused() {
+        return ticksSinceHandover < thresholds.handoverPause();
     }
 
-    private @Nullable Handover forLink(Raft raft) {
+    /// Without a report that a peer's backend is better, raft first tests whether the others accept an entry.
+    private void forBackend(Raft raft) {
+        var reason =
+                backend.isDiskFull() ? "no disk space for the backend file" : "writes to the backend file are stalled";
+        if (backend.blocksWrites() || !isPaused()) {
+            transfer(raft, id -> links.report(id) != null, reason);
+        }
+        if (!raft.acceptsProposals() || !backend.blocksWrites()) {
+            return;
+        }
+        boolean isLasting = backend.isDiskFull() || backend.stalledTicks() >= thresholds.hung();
+        boolean lacksReport = successors.fit(raft).findAny().isPresent();
+        if (!isSteppingDown && (isLasting || (lacksReport && !isPaused()))) {
+            isSteppingDown = true;
+            ticksSinceHandover = 0;
+            LOG.warning(reason + "; transferring leadership as soon as there is a quorum without this member");
+        }
+        if (isSteppingDown) {
+            raft.stepDown();
+        }
+    }
+
+    private void forLink(Raft raft) {
         var cut = links.peers().stream().filter(this::isCut).toList();
-        if (cut.isEmpty()) {
-            return null;
+        if (!cut.isEmpty()) {
+            transfer(
+                    raft,
+                    id -> successors.reportsReaching(id, cut),
+                    "this member has no link to member " + MemberId.text(cut.getFirst()));
         }
-        var needed = links.ownReport(true, true).connected();
-        return select(
-                raft,
-                id -> canLead(id, needed) && canLead(id, cut),
-                "this member has no link to member " + MemberId.text(cut.getFirst()));
     }
 
-    /// The delay lets the other members notice too, if the peer has failed altogether.
+    /// A peer that has just started may connect to another member first.
     private boolean isCut(long peer) {
         long cutTicks = links.cutTicks(peer);
-        boolean wasConnected = links.silentTicks(peer) - cutTicks <= electionTicks;
-        return cutTicks > (wasConnected ? electionTicks * 2L / 5 : (long) CONNECT_TIMEOUTS * electionTicks);
+        boolean wasConnected = links.silentTicks(peer) - cutTicks <= thresholds.election();
+        return cutTicks > (wasConnected ? thresholds.cutDelay() : thresholds.settle());
     }
 
-    private boolean canLead(long candidate, List<Long> needed) {
-        var report = links.report(candidate);
-        return report != null
-                && report.canLead()
-                && needed.stream()
-                        .allMatch(id -> id == candidate || report.connected().contains(id));
-    }
-
-    private @Nullable Handover select(Raft raft, Predicate<Long> isSuitable, String reason) {
-        return links.peers().stream()
-                .filter(id -> raft.confState().voters().contains(id) && links.raftSilentTicks(id) <= 2)
-                .filter(isSuitable)
-                .max(Comparator.comparingLong(raft::matchIndex))
-                .map(id -> new Handover(id, reason))
-                .orElse(null);
+    /// Transfers the leadership to the best voter that is fit and suitable, if there is one.
+    private void transfer(Raft raft, Predicate<Long> isSuitable, String reason) {
+        successors.fit(raft).filter(isSuitable).findFirst().ifPresent(target -> {
+            ticksSinceHandover = 0;
+            handovers.increment();
+            LOG.warning("transferring leadership to " + MemberId.text(target) + ": " + reason);
+            raft.transferLeader(target);
+        });
     }
 }

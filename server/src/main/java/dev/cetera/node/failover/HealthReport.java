@@ -8,23 +8,33 @@ import org.jspecify.annotations.Nullable;
 
 /// What a member reports to its peers several times in an election timeout. Immutable.
 ///
-/// The encoding is a byte of flags and the two lists, each as a count byte and 8-byte IDs. Further bytes are ignored.
+/// The encoding is a byte of flags and the lists, each as a count byte and 8-byte IDs. Older builds omit the last
+/// list. Further bytes are ignored.
 ///
 /// @param isServing whether it is in contact with a leader, or leads a quorum
 /// @param canLead whether it would serve promptly as the leader
+/// @param isCommitBlocked whether it is a leader that can commit nothing
 /// @param heard the peers from which it receives messages
 /// @param connected those of them that also receive its own
-record HealthReport(boolean isServing, boolean canLead, List<Long> heard, List<Long> connected) {
-    /// The number of peers whose IDs fit a message twice.
-    static final int MAX_PEERS = 60;
+/// @param stalled the members that it has itself observed to make no entries durable
+record HealthReport(
+        boolean isServing,
+        boolean canLead,
+        boolean isCommitBlocked,
+        List<Long> heard,
+        List<Long> connected,
+        List<Long> stalled) {
+    /// The number of peers whose IDs fit a message three times.
+    static final int MAX_PEERS = 40;
 
     private static final int SERVING = 1;
     private static final int CAN_LEAD = 2;
+    private static final int COMMIT_BLOCKED = 4;
 
     byte[] encode() {
-        var out = ByteBuffer.allocate(3 + Long.BYTES * (heard.size() + connected.size()));
-        out.put((byte) ((isServing ? SERVING : 0) | (canLead ? CAN_LEAD : 0)));
-        for (var ids : List.of(heard, connected)) {
+        var out = ByteBuffer.allocate(4 + Long.BYTES * (heard.size() + connected.size() + stalled.size()));
+        out.put((byte) ((isServing ? SERVING : 0) | (canLead ? CAN_LEAD : 0) | (isCommitBlocked ? COMMIT_BLOCKED : 0)));
+        for (var ids : List.of(heard, connected, stalled)) {
             out.put((byte) ids.size());
             ids.forEach(out::putLong);
         }
@@ -36,7 +46,13 @@ record HealthReport(boolean isServing, boolean canLead, List<Long> heard, List<L
         var in = ByteBuffer.wrap(bytes);
         try {
             int flags = in.get();
-            return new HealthReport((flags & SERVING) != 0, (flags & CAN_LEAD) != 0, readIds(in), readIds(in));
+            return new HealthReport(
+                    (flags & SERVING) != 0,
+                    (flags & CAN_LEAD) != 0,
+                    (flags & COMMIT_BLOCKED) != 0,
+                    readIds(in),
+                    readIds(in),
+                    in.hasRemaining() ? readIds(in) : List.of());
         } catch (BufferUnderflowException _) {
             return null;
         }

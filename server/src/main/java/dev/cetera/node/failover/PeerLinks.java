@@ -2,14 +2,21 @@ package dev.cetera.node.failover;
 
 import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Message;
+import dev.cetera.raft.Raft;
+import dev.cetera.raft.Role;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Tracks which peers this member exchanges messages with, and which they report to reach. Confined to the "raft" loop.
+/// Tracks which peers this member exchanges messages with, and which they report to reach.
+///
+/// Confined to the "raft" loop, except [#onPartialMessage].
 final class PeerLinks {
     /// A tick before any timeout.
     private static final long NEVER = Integer.MIN_VALUE;
@@ -29,6 +36,9 @@ final class PeerLinks {
         /// Whether the peer's process seems to be gone.
         boolean isDown;
 
+        /// At the leader: the ticks for which the peer has lacked entries and acknowledged none.
+        final StallCounter unacknowledged = new StallCounter();
+
         @Nullable
         HealthReport report;
     }
@@ -36,6 +46,7 @@ final class PeerLinks {
     private final long self;
     private final int timeoutTicks;
     private final Map<Long, Link> links = new TreeMap<>();
+    private final Set<Long> partialSenders = ConcurrentHashMap.newKeySet();
     private ConfState conf = ConfState.NONE;
     private long now;
 
@@ -64,6 +75,23 @@ final class PeerLinks {
         }
     }
 
+    void onPartialMessage(long peer) {
+        partialSenders.add(peer);
+    }
+
+    /// The peer's heartbeats and reports wait behind a large message, so its last report still stands.
+    private void refresh(Link link) {
+        var report = freshReport(link);
+        link.heard = now;
+        link.raftHeard = now;
+        if (report != null) {
+            link.reported = now;
+        }
+        if (report == null || report.heard().contains(self)) {
+            link.acknowledged = now;
+        }
+    }
+
     void onDisconnected(long peer) {
         var link = links.get(peer);
         if (link != null) {
@@ -71,8 +99,17 @@ final class PeerLinks {
         }
     }
 
-    void tick(ConfState current) {
+    void tick(Raft raft) {
+        for (var senders = partialSenders.iterator(); senders.hasNext(); ) {
+            var link = links.get(senders.next());
+            senders.remove();
+            if (link != null) {
+                refresh(link);
+            }
+        }
         now++;
+        var current = raft.confState();
+        boolean isLeader = raft.status().role() == Role.LEADER;
         if (!current.equals(conf)) {
             conf = current;
             var ids = new ArrayList<>(current.voters());
@@ -83,6 +120,8 @@ final class PeerLinks {
             ids.forEach(id -> links.computeIfAbsent(id, _ -> new Link()).intact = now);
         }
         links.forEach((id, link) -> {
+            long match = raft.matchIndex(id);
+            link.unacknowledged.tick(isLeader && match < raft.lastIndex(), match);
             if (isConnected(id) || !anyReport(report -> report.connected().contains(id))) {
                 link.intact = now;
             }
@@ -106,6 +145,12 @@ final class PeerLinks {
         return link == null ? 0 : now - Math.min(link.raftHeard, link.acknowledged);
     }
 
+    /// Returns the ticks for which `peer` has lacked entries and acknowledged none; 0 unless this member leads.
+    long unacknowledgedTicks(long peer) {
+        var link = links.get(peer);
+        return link == null ? 0 : link.unacknowledged.ticks();
+    }
+
     boolean isConnected(long member) {
         return silentTicks(member) < timeoutTicks;
     }
@@ -127,22 +172,27 @@ final class PeerLinks {
         return now - link.reported < timeoutTicks ? link.report : null;
     }
 
-    boolean anyReport(Predicate<HealthReport> test) {
-        return links.values().stream().map(this::freshReport).anyMatch(report -> report != null && test.test(report));
+    Stream<HealthReport> reports() {
+        return links.values().stream().flatMap(link -> Stream.ofNullable(freshReport(link)));
     }
 
-    HealthReport ownReport(boolean isServing, boolean canLead) {
-        var heard = new ArrayList<Long>();
-        var connected = new ArrayList<Long>();
-        links.forEach((id, link) -> {
-            if (!link.isDown && now - link.heard < timeoutTicks) {
-                heard.add(id);
-                // A peer without reports is silent towards all but the leader, so no other member can compare.
-                if (isConnected(id) && freshReport(link) != null) {
-                    connected.add(id);
-                }
-            }
-        });
-        return new HealthReport(isServing, canLead, heard, connected);
+    boolean anyReport(Predicate<HealthReport> test) {
+        return reports().anyMatch(test);
+    }
+
+    /// Returns the peers from which this member receives messages.
+    List<Long> heard() {
+        return links.entrySet().stream()
+                .filter(entry -> !entry.getValue().isDown && now - entry.getValue().heard < timeoutTicks)
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    /// Returns those of [#heard] that report to receive this member's messages. A peer without reports is silent
+    /// towards all but the leader, so no other member could compare.
+    List<Long> connected() {
+        return heard().stream()
+                .filter(id -> isConnected(id) && report(id) != null)
+                .toList();
     }
 }

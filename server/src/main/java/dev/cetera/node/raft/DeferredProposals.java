@@ -1,8 +1,10 @@
 package dev.cetera.node.raft;
 
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /// Queues proposals that cannot be submitted yet, in order, until their deadlines. The queue is bounded upstream: by
 /// [PendingProposals] for local proposals and by [InboundMessageFilter] for forwarded ones.
@@ -48,5 +50,12 @@ final class DeferredProposals<T> {
         while (!queue.isEmpty() && nowNanos - queue.element().deadlineNanos() >= 0) {
             onExpired.accept(queue.remove().proposal());
         }
+    }
+
+    /// Removes the proposals that match, and returns them in order.
+    List<T> take(Predicate<T> test) {
+        var taken = queue.stream().map(Deferred::proposal).filter(test).toList();
+        queue.removeIf(deferred -> test.test(deferred.proposal()));
+        return taken;
     }
 }

@@ -389,7 +389,8 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
     /// rejected while its client still waits. A forwarded one is dropped, because raft has no response to a
     /// proposal.
     private void write(Input proposal) {
-        if (delayedWrites.isEmpty() && !writesMustWait.getAsBoolean()) {
+        boolean isRelayed = proposal instanceof Input.Received && state.status.role() != Role.LEADER;
+        if (isRelayed || (delayedWrites.isEmpty() && !writesMustWait.getAsBoolean())) {
             admit(proposal);
         } else {
             delayedWrites.add(proposal, time.nanos() + requestTimeoutNanos / 2);
@@ -579,5 +580,9 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
             reads.onLeaderChanged();
         }
         effects.stateChanged(previous, current);
+        if (previous.role() == Role.LEADER) {
+            // Other members' writes no longer depend on this backend.
+            delayedWrites.take(Input.Received.class::isInstance).forEach(this::admit);
+        }
     }
 }

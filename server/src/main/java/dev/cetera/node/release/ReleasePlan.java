@@ -64,6 +64,7 @@ public final class ReleasePlan {
     private final Version current;
     private final Version target;
     private final boolean downgrade;
+    private final List<Long> stalled;
     private final List<Report> reports = new ArrayList<>();
     private final List<String> obstacles = new ArrayList<>();
     private final @Nullable Step step;
@@ -72,13 +73,16 @@ public final class ReleasePlan {
     ///
     /// @param target the target cluster version
     /// @param responses the reports by member ID; members that did not respond are absent
+    /// @param stalled the members that make no entries durable, for which the change waits
     public ReleasePlan(
             Membership membership,
             ConfState conf,
             boolean hasV2Content,
             Version target,
             boolean downgrade,
-            Map<Long, Versions> responses) {
+            Map<Long, Versions> responses,
+            List<Long> stalled) {
+        this.stalled = stalled;
         this.membership = membership;
         this.current = Objects.requireNonNullElse(membership.version(), VersionPolicy.MIN_CLUSTER);
         this.target = target;
@@ -95,7 +99,9 @@ public final class ReleasePlan {
         if (Feature.TRUSTED_CA_REQUIRES_CERTS.in(target) && !Feature.TRUSTED_CA_REQUIRES_CERTS.in(current)) {
             membership.members().forEach(member -> checkPeerCertificate(member, responses.get(member.id())));
         }
-        var next = obstacles.isEmpty() && reports.size() == membership.members().size() ? nextStep() : null;
+        boolean areAllHealthy = reports.size() == membership.members().size()
+                && reports.stream().noneMatch(this::isStalled);
+        var next = obstacles.isEmpty() && areAllHealthy ? nextStep() : null;
         if (next != null) {
             fixedReleaseReports().stream()
                     .filter(report -> !toleratesStep(report, next))
@@ -237,7 +243,14 @@ public final class ReleasePlan {
                 .build();
     }
 
+    private boolean isStalled(Report report) {
+        return stalled.contains(report.member().id());
+    }
+
     private String pendingReason(Report report) {
+        if (isStalled(report)) {
+            return "does not make entries durable";
+        }
         if (report.followsCluster() && !isBelow(report.newest(), target)) {
             boolean isReady = report.readyVersion().equals(current.text())
                     && report.minor().equals(current);

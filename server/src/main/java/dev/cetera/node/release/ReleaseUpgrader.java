@@ -37,7 +37,10 @@ public final class ReleaseUpgrader {
     /// The sources of a [ReleasePlan] beyond the state machine.
     ///
     /// @param versions fetches the reports of the members that respond, by member ID
-    public record Reports(Supplier<CompletableFuture<Map<Long, Versions>>> versions, Supplier<ConfState> confState) {}
+    public record Reports(
+            Supplier<CompletableFuture<Map<Long, Versions>>> versions,
+            Supplier<ConfState> confState,
+            Supplier<List<Long>> stalledMembers) {}
 
     private static final Log LOG = Log.of("etcdserver");
 
@@ -174,6 +177,9 @@ public final class ReleaseUpgrader {
                 continue;
             }
             limits.add(limit);
+            if (reports.stalledMembers().get().contains(member.id())) {
+                reasons.add("member " + ReleasePlan.name(member) + " does not make entries durable");
+            }
             if (!VersionPolicy.isUpgrade(current, limit.withoutPatch())) {
                 reasons.add("member " + ReleasePlan.name(member)
                         + (response.followsCluster()
@@ -191,7 +197,13 @@ public final class ReleaseUpgrader {
             return null;
         }
         var plan = new ReleasePlan(
-                membership, reports.confState().get(), machine.v2().hasUserKeys(), target, false, responses);
+                membership,
+                reports.confState().get(),
+                machine.v2().hasUserKeys(),
+                target,
+                false,
+                responses,
+                reports.stalledMembers().get());
         var step = plan.step();
         if (step == null) {
             logReasons(current, plan.describe().getObstaclesList(), LOG::warning);

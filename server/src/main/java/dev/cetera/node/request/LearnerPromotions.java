@@ -146,8 +146,7 @@ final class LearnerPromotions {
             return membership.member(learnerId) == null ? Refusal.MEMBER_NOT_FOUND : Refusal.MEMBER_NOT_LEARNER;
         }
         return state.config().clustering().caution() == Caution.STRICT
-                ? new StrictReconfigCheck(membership, state.memberId(), transport::activeSince, time.nanos())
-                        .checkPromote(learnerId)
+                ? StrictReconfigCheck.of(state, transport, time.nanos()).checkPromote(learnerId)
                 : null;
     }
 

@@ -57,6 +57,7 @@ import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.node.ForwarderTerm;
 import dev.cetera.node.JoinCredentials;
+import dev.cetera.node.MemberHealth;
 import dev.cetera.node.Node;
 import dev.cetera.node.Progress;
 import dev.cetera.node.RawRangeResponse;
@@ -201,6 +202,11 @@ public final class LocalNode implements Node {
     @Override
     public Availability availability() {
         return handlers.availability();
+    }
+
+    @Override
+    public MemberHealth health() {
+        return state.health();
     }
 
     @Override

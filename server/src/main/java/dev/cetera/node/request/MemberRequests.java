@@ -116,7 +116,7 @@ record MemberRequests(
     }
 
     private StrictReconfigCheck reconfigCheck() {
-        return new StrictReconfigCheck(state.membership(), state.memberId(), transport::activeSince, time.nanos());
+        return StrictReconfigCheck.of(state, transport, time.nanos());
     }
 
     private @Nullable Refusal checkIfStrict(Supplier<@Nullable Refusal> check) {

@@ -48,8 +48,14 @@ record ReleaseRequests(MemberState state, Proposer proposer, ReleaseUpgrader rel
             Callback<ChangeReleaseResponse> callback) {
         var membership = state.membership();
         boolean hasV2Content = state.machine().v2().hasUserKeys();
-        var plan =
-                new ReleasePlan(membership, state.confState(), hasV2Content, target, request.getDowngrade(), responses);
+        var plan = new ReleasePlan(
+                membership,
+                state.confState(),
+                hasV2Content,
+                target,
+                request.getDowngrade(),
+                responses,
+                state.health().current().stalledMembers());
         var response = plan.describe()
                 .addAllWarnings(warnings(state.release(), target, hasV2Content))
                 .build();

@@ -5,6 +5,8 @@ import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Membership;
 import dev.cetera.logs.Log;
+import dev.cetera.node.engine.MemberState;
+import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import java.util.List;
@@ -21,12 +23,23 @@ import org.jspecify.annotations.Nullable;
 /// @param members the membership as of the last applied entry
 /// @param self the member that runs the check, which always counts as connected
 /// @param activeSince the time since which a peer has been continuously reachable, on the clock of `nowNanos`
-record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalLong> activeSince, long nowNanos) {
+/// @param stalled the members that make no entries durable; where the quorum is at stake, they count as down
+record StrictReconfigCheck(
+        Membership members, long self, LongFunction<OptionalLong> activeSince, long nowNanos, List<Long> stalled) {
     /// The time for which a connection must have been up before it counts.
     static final long MIN_CONNECTED_NANOS = 5_000_000_000L;
 
     private static final Log LOG = Log.of("etcdserver");
     private static final Log CLUSTER_LOG = Log.of("etcdserver/membership");
+
+    static StrictReconfigCheck of(MemberState state, RaftTransport transport, long nowNanos) {
+        return new StrictReconfigCheck(
+                state.membership(),
+                state.memberId(),
+                transport::activeSince,
+                nowNanos,
+                state.health().current().stalledMembers());
+    }
 
     /// Returns why `newMember` must not be added now, or null if it is allowed.
     ///
@@ -38,10 +51,9 @@ record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalL
             return Refusal.TOO_FEW_STARTED;
         }
         var voters = voters();
-        int requiredConnected = Feature.ADD_MEMBER_WITH_QUORUM.in(release)
-                ? Math.min(voters.size(), (voters.size() + 1) / 2 + 1)
-                : voters.size();
-        if (countConnected(voters) < requiredConnected) {
+        int newQuorum = Math.min(voters.size(), (voters.size() + 1) / 2 + 1);
+        int requiredConnected = Feature.ADD_MEMBER_WITH_QUORUM.in(release) ? newQuorum : voters.size();
+        if (countConnected(voters) < requiredConnected || (!newMember.learner() && countDurable(voters) < newQuorum)) {
             LOG.warning("not healthy for reconfigure, rejecting member add " + format(newMember));
             return Refusal.UNHEALTHY;
         }
@@ -60,7 +72,7 @@ record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalL
     /// learner that is down: it may still have most of the log, and the new quorum may depend on its vote.
     @Nullable
     Refusal checkPromote(long learnerId) {
-        if (activeSince.apply(learnerId).isEmpty()) {
+        if (activeSince.apply(learnerId).isEmpty() || stalled.contains(learnerId)) {
             return Refusal.LEARNER_NOT_READY;
         }
         var voters = voters();
@@ -84,12 +96,12 @@ record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalL
             LOG.warning("not enough started members, rejecting remove member " + MemberId.text(id));
             return Refusal.TOO_FEW_STARTED;
         }
-        if (id != self && activeSince.apply(id).isEmpty()) {
+        if (stalled.contains(id) || (id != self && activeSince.apply(id).isEmpty())) {
             // The member is down, so it does not contribute to the active quorum.
             return null;
         }
         var voters = voters();
-        if (countConnected(voters) - 1 < 1 + (voters.size() - 1) / 2) {
+        if (countDurable(voters) - 1 < 1 + (voters.size() - 1) / 2) {
             LOG.warning("reconfigure breaks active quorum, rejecting remove member " + MemberId.text(id));
             return Refusal.UNHEALTHY;
         }
@@ -116,6 +128,12 @@ record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalL
 
     private long countConnected(List<Member> candidates) {
         return candidates.stream().filter(this::isConnected).count();
+    }
+
+    private long countDurable(List<Member> candidates) {
+        return candidates.stream()
+                .filter(member -> isConnected(member) && !stalled.contains(member.id()))
+                .count();
     }
 
     private boolean isConnected(Member member) {

@@ -58,7 +58,7 @@ public final class LeadershipHandover {
                 <= 1) {
             logSkipped("single member cluster");
         } else {
-            var transferee = longestConnected();
+            var transferee = successor();
             if (transferee.isPresent()) {
                 transfer(transferee.getAsLong());
             } else {
@@ -74,16 +74,20 @@ public final class LeadershipHandover {
         }
     }
 
-    /// Returns the voter that has been connected the longest. The previous transferee is chosen only if there is no
-    /// other.
-    private OptionalLong longestConnected() {
+    /// Returns the best connected voter by the member's assessment or, before a new leader has made one, the one that
+    /// has been connected the longest. The previous transferee is chosen only if all others are stalled.
+    private OptionalLong successor() {
+        var assessment = state.health().current();
         long now = time.nanos();
         return state.membership().members().stream()
                 .filter(member -> !member.learner() && member.id() != state.memberId())
                 .mapToLong(Member::id)
                 .filter(id -> transport.activeSince(id).isPresent())
                 .boxed()
-                .max(Comparator.<Long>comparingInt(id -> id == lastTransferee ? 0 : 1)
+                .max(Comparator.<Long, Boolean>comparing(
+                                id -> !assessment.stalledMembers().contains(id))
+                        .thenComparing(id -> id != lastTransferee)
+                        .thenComparingInt(assessment.successors().reversed()::indexOf)
                         .thenComparingLong(id -> now - transport.activeSince(id).orElse(now)))
                 .map(OptionalLong::of)
                 .orElse(OptionalLong.empty());

@@ -2,6 +2,7 @@ package dev.cetera.node.engine;
 
 import static dev.cetera.rpc.GrpcRequests.deleteRangeRequest;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
@@ -19,6 +20,7 @@ import dev.cetera.node.engine.InMemoryCluster.TestMember;
 import dev.cetera.node.spi.NodeLimits;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import java.util.ArrayList;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -146,9 +148,9 @@ class ApplyBackpressureTest {
         start(5_000);
         var leader = cluster.leader();
         leader.engine().machine().onSpill(_ -> {
-            leader.engine().timers().sweep();
-            cluster.time.advanceWithoutTick(seconds * 1_000L);
-            leader.engine().timers().sweep();
+            leader.stalledStages.addAll(Set.of(Engine.Stage.APPLY, Engine.Stage.BOLT));
+            assertThatNoException().isThrownBy(() -> cluster.advanceTime(seconds * 1_000L));
+            leader.stalledStages.clear();
         });
         leader.propose(delete("0", "a"));
         cluster.advanceTime(1_000);
@@ -158,11 +160,11 @@ class ApplyBackpressureTest {
 
     @Test
     void aLeaderStepsDownIfItsDiskHangsDuringALargeEntry() throws Exception {
-        assertThat(isLeaderAfterStalledSpill(61)).isFalse();
+        assertThat(isLeaderAfterStalledSpill(8)).isFalse();
     }
 
     @Test
     void leaderDoesNotStepDownDuringSlowSpillStep() throws Exception {
-        assertThat(isLeaderAfterStalledSpill(30)).isTrue();
+        assertThat(isLeaderAfterStalledSpill(5)).isTrue();
     }
 }

@@ -73,6 +73,7 @@ class BackpressureTest {
 
     @Test
     void writesThatWaitTooLongAreRejectedAndNeverApplied() throws Exception {
+        cluster.follower().kill(); // so that the leader cannot hand over
         var local = leader.put("local", "1");
         cluster.follower().put("forwarded", "2");
         cluster.advanceTime(3_000);

@@ -177,7 +177,7 @@ class FailoverTest {
         cluster.advanceTime(30_000);
         assertThat(cluster.leader()).isSameAs(other);
         assertThat(other.state().status().term()).isEqualTo(term);
-        assertThat(follower.engine().failover().cutLinks()).containsExactly(leader.id());
+        assertThat(follower.state().health().current().cutLinks()).containsExactly(leader.id());
     }
 
     @Test
@@ -220,7 +220,7 @@ class FailoverTest {
         writeForTicks(20);
         assertThat(put.values).singleElement().isInstanceOf(Outcome.Success.class);
         assertThat(stateOf(leader)).isEqualTo(State.SERVING);
-        assertThat(leader.engine().failover().faults()).containsExactly("on a slow or hung disk");
+        assertThat(leader.state().health().current().faults()).containsExactly("on a slow or hung disk");
     }
 
     @Test

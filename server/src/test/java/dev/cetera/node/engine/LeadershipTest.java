@@ -263,17 +263,20 @@ class LeadershipTest {
     }
 
     @Test
-    void leaderWithSlowBackendCommitsDoesNotStepDown() throws Exception {
+    void leaderDoesNotStepDownIfAllBackendsAreSlow() throws Exception {
         try (var cluster = startWithSmallPendingBytesLimit()) {
             var slowLeader = cluster.leader();
-            slowLeader.stalledStages.add(Engine.Stage.BOLT);
+            long term = slowLeader.state().status().term();
+            cluster.members.values().forEach(member -> member.stalledStages.add(Engine.Stage.BOLT));
             for (int i = 1; i <= 80; i++) {
                 slowLeader.put("key", "x".repeat(1_000));
                 commitAndAdvance(cluster, 100);
             }
             assertThat(slowLeader.engine().machine().backend().pendingBytes()).isGreaterThan(20_000);
             assertThat(slowLeader.isLeader()).isTrue();
-            slowLeader.stalledStages.clear();
+            assertThat(slowLeader.state().status().term()).isEqualTo(term);
+            cluster.members.values().forEach(member -> member.stalledStages.clear());
+            commitAndAdvance(cluster, 500);
             commitAndAdvance(cluster, 100);
             var put = slowLeader.put("key", "value");
             commitAndAdvance(cluster, 100);
@@ -282,7 +285,7 @@ class LeadershipTest {
     }
 
     @Test
-    void leaderStepsDownAfterBackendStallsForOneMinute() throws Exception {
+    void leaderStepsDownIfOnlyItsBackendStalls() throws Exception {
         try (var cluster = startWithSmallPendingBytesLimit()) {
             var hungMember = cluster.leader();
             hungMember.stalledStages.add(Engine.Stage.BOLT);
@@ -290,9 +293,6 @@ class LeadershipTest {
                 hungMember.put("key", "x".repeat(1_000));
                 commitAndAdvance(cluster, 100);
             }
-            commitAndAdvance(cluster, 50_000);
-            assertThat(hungMember.isLeader()).isTrue();
-            commitAndAdvance(cluster, 15_000);
             assertThat(hungMember.isLeader()).isFalse();
             var put = cluster.leader().put("key", "value");
             commitAndAdvance(cluster, 100);

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Each row says how the members of a cluster stand, one letter a member, the first one being the judge:
 /// `S` started and connected for long, `n` started and connected just now, `d` started and down, `-` added and
 /// never started (so not connected either), `j` added, not started, connected; `L` a learner, connected,
-/// `l` a learner that is down.
+/// `l` a learner that is down; `h` started and connected, with a hung disk.
 final class StrictReconfigCheckTest {
     private static final long NOW = 100_000_000_000L;
     private static final Member NEW_MEMBER = Member.of(99, List.of("http://127.0.0.1:99"), "");
@@ -33,7 +33,7 @@ final class StrictReconfigCheckTest {
             var name = state == '-' || state == 'j' ? "" : "m" + id;
             var urls = List.of("http://127.0.0.1:" + id);
             members.add(new Member(id, urls, name, List.of(), "Ll".indexOf(state) >= 0));
-            if ("SjL".indexOf(state) >= 0) {
+            if ("SjLh".indexOf(state) >= 0) {
                 activeSince.put(id, NOW - StrictReconfigCheck.MIN_CONNECTED_NANOS - 1);
             } else if (state == 'n') {
                 activeSince.put(id, NOW - StrictReconfigCheck.MIN_CONNECTED_NANOS);
@@ -47,7 +47,11 @@ final class StrictReconfigCheckTest {
                     var start = activeSince.get(id);
                     return start == null ? OptionalLong.empty() : OptionalLong.of(start);
                 },
-                NOW);
+                NOW,
+                members.stream()
+                        .map(Member::id)
+                        .filter(id -> cluster.charAt(id.intValue() - 1) == 'h')
+                        .toList());
     }
 
     private static @Nullable Refusal parseRefusal(String text) {
@@ -67,6 +71,9 @@ final class StrictReconfigCheckTest {
         "SSS, ok",
         "SSn, unhealthy",
         "SSd, unhealthy",
+        "SSh, unhealthy",
+        "hSS, unhealthy",
+        "SSSSh, ok",
         "Sd, unhealthy",
         "Sdd, unhealthy",
         "S-, few", // 1 of 3 would have been started
@@ -116,6 +123,12 @@ final class StrictReconfigCheckTest {
         "SSL, 7, ok"
     })
     void removeMustKeepStartedAndActiveQuorum(String cluster, long id, String expected) {
+        assertThat(checkFor(cluster).checkRemove(id)).isEqualTo(parseRefusal(expected));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SSh, 2, unhealthy", "hSS, 2, unhealthy", "SSh, 3, ok", "hSS, 1, ok", "SSSSh, 2, ok"})
+    void aVoterWithAHungDiskCountsAsDownForARemoval(String cluster, long id, String expected) {
         assertThat(checkFor(cluster).checkRemove(id)).isEqualTo(parseRefusal(expected));
     }
 }

@@ -123,7 +123,8 @@ final class LeaveCommand {
                 : rpc.callAt(endpoint, ClusterGrpc.getMemberRemoveMethod(), request, session.timeout());
     }
 
-    /// Returns the healthy voters other than the leaving member, with the least lag first.
+    /// Returns the healthy voters other than the leaving member, in the leader's order of successors. If the leader
+    /// reports none, the least lag comes first.
     ///
     /// @throws CommandException if they would not be a quorum
     static List<MemberStatus> remainingHealthyVoters(ClusterStatusResponse status, long leavingId)
@@ -136,7 +137,9 @@ final class LeaveCommand {
         }
         var healthyVoters = voters.stream()
                 .filter(member -> member.getHealth() == MemberStatus.Health.HEALTHY)
-                .sorted(Comparator.comparingLong(member -> member.getLag() < 0 ? Long.MAX_VALUE : member.getLag()))
+                .sorted(Comparator.<MemberStatus>comparingInt(member ->
+                                -status.getSuccessorIDsList().reversed().indexOf(member.getID()))
+                        .thenComparingLong(member -> member.getLag() < 0 ? Long.MAX_VALUE : member.getLag()))
                 .toList();
         if (healthyVoters.size() <= voters.size() / 2) {
             throw cannotLeaveError("only " + healthyVoters.size() + " of the " + voters.size()

@@ -1,0 +1,49 @@
+package dev.cetera.node.failover;
+
+/// Times the backend's commits, and its backlog. Confined to the "raft" loop.
+final class BackendMonitor {
+    private final BackendState backend;
+    private final Thresholds thresholds;
+    private final StallCounter commit = new StallCounter();
+    private final StallCounter backlog = new StallCounter();
+    private long promptTicks = Integer.MAX_VALUE;
+
+    BackendMonitor(BackendState backend, Thresholds thresholds) {
+        this.backend = backend;
+        this.thresholds = thresholds;
+    }
+
+    void tick() {
+        long step = backend.commitStep();
+        commit.tick(step != 0, step);
+        // On a full disk, commits are attempted and fail.
+        backlog.tick(backend.isBackendBusy(), backend.backendProgress() + (backend.isDiskFull() ? 0 : step));
+        promptTicks = stalledTicks() >= thresholds.linkTimeout() ? 0 : promptTicks + 1;
+    }
+
+    /// Returns the ticks for which a commit has waited for the backend's own disk.
+    long commitTicks() {
+        return commit.ticks();
+    }
+
+    /// Returns the ticks for which a commit or a backlog has made no progress, whatever the cause.
+    long stalledTicks() {
+        return Math.max(commit.ticks(), backlog.ticks());
+    }
+
+    /// Returns whether writes wait for a backend operation that is overdue. Behind a large transaction, other
+    /// members can write for a while.
+    boolean blocksWrites() {
+        int limitTicks = backend.writesMustWait() ? thresholds.election() : thresholds.hung();
+        return backend.isBackendBusy() && stalledTicks() >= limitTicks;
+    }
+
+    /// Returns whether the backend accepts writes, and has not stalled recently.
+    boolean isPrompt() {
+        return promptTicks >= thresholds.settle() && !backend.isBackendBusy() && !backend.isDiskFull();
+    }
+
+    boolean isDiskFull() {
+        return backend.isDiskFull();
+    }
+}
