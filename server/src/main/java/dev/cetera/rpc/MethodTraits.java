@@ -35,7 +35,7 @@ public record MethodTraits(AuthPolicy auth, CallKind kind, Set<Trait> traits) {
         READ,
         /// Served by a learner. The KV service itself rejects a linearizable range, because that needs the request.
         ON_LEARNER,
-        /// Served by a member that has diverged, because it is needed for the diagnosis.
+        /// Served by a member that has diverged, because it is needed for the diagnosis or a liveness probe.
         WHEN_DIVERGED,
         /// Unary, with a response that may be too large for grpc-java to buffer; see [ChunkedResponseSink].
         CHUNKED,
@@ -105,8 +105,8 @@ public record MethodTraits(AuthPolicy auth, CallKind kind, Set<Trait> traits) {
             row("v3electionpb.Election/Leader", NEVER, SHORT),
             row("v3electionpb.Election/Observe", NEVER, LONG_LIVED),
             row("v3electionpb.Election/Resign", NEVER, SHORT),
-            row("grpc.health.v1.Health/Check", NEVER, SHORT),
-            row("grpc.health.v1.Health/Watch", NEVER, LONG_LIVED, READ),
+            row("grpc.health.v1.Health/Check", NEVER, SHORT, WHEN_DIVERGED),
+            row("grpc.health.v1.Health/Watch", NEVER, LONG_LIVED, READ, WHEN_DIVERGED),
             row("grpc.reflection.v1.ServerReflection/ServerReflectionInfo", NEVER, STREAMING),
             row("grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", NEVER, STREAMING));
 

@@ -3,6 +3,8 @@ package dev.cetera.spring;
 import dev.cetera.api.Refusal;
 import dev.cetera.client.Client;
 import dev.cetera.client.EtcdException;
+import dev.cetera.client.GetOption;
+import dev.cetera.client.KeyRange;
 import java.time.Duration;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
@@ -24,9 +26,14 @@ final class CeteraHealthIndicator implements HealthIndicator {
     public Health health() {
         var health = Health.up();
         try {
+            // Unlike the plain read, a count does not wait until the one member that gets it is ready.
             health.withDetail(
                     "revision",
-                    client.kv().within(timeout).get("health").header().revision());
+                    client.kv()
+                            .within(timeout)
+                            .get(KeyRange.of("health"), GetOption.DEFAULTS.withCountOnly())
+                            .header()
+                            .revision());
         } catch (EtcdException e) {
             if (!e.text().equals(Refusal.PERMISSION_DENIED.text())) {
                 health.down(e);

@@ -8,19 +8,18 @@ import dev.cetera.http.Request;
 import dev.cetera.http.Response;
 import dev.cetera.logs.Log;
 import dev.cetera.metrics.Metrics;
-import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.version.Feature;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /// Serves `/health`. The member is healthy if it has not diverged, no alarm is active, there is a leader, and a
 /// linearizable read succeeds within a second (from release 3.4, within the request timeout). As in etcd 3.5 and later,
 /// alarms named in `exclude` are ignored, and `serializable=true` needs no leader, because killing members that lack a
-/// quorum keeps the quorum from recovering. Nor does it fail on a full disk that stops writes, which a restart does not
+/// quorum keeps the quorum from recovering. Nor does it fail on a full disk or a divergence, which a restart does not
 /// repair. Thread-safe.
 final class HealthEndpoint implements HttpRouter.Handler {
     private static final Log LOG = Log.of("etcdserver/api/etcdhttp");
@@ -47,7 +46,8 @@ final class HealthEndpoint implements HttpRouter.Handler {
                 .filter(alarm -> !excluded.contains(alarm.getAlarm().name()))
                 .toList();
         var diskError = node.diskError();
-        if (node.divergence() != null) {
+        boolean isSerializable = request.parameters("serializable").contains("true");
+        if (node.divergence() != null && !isSerializable) {
             LOG.warning("/health error; " + node.divergence() + " (status code 503)");
             reply.accept(unhealthy("DIVERGED"));
         } else if (!alarms.isEmpty()) {
@@ -55,24 +55,33 @@ final class HealthEndpoint implements HttpRouter.Handler {
             LOG.warning("/health error due to an alarm memberID:" + Long.toUnsignedString(alarm.getMemberID())
                     + " alarm:" + alarm.getAlarm() + " ");
             reply.accept(unhealthy(reason(alarm.getAlarm())));
-        } else if (request.parameters("serializable").contains("true")) {
-            reply.accept(healthy());
+        } else if (isSerializable) {
+            ProbeReads.serializable(node, error -> reply.accept(error == null ? healthy() : readFailed(error)));
         } else if (diskError != null) {
             LOG.warning("/health error; " + diskError + " (status code 503)");
             reply.accept(unhealthy("DISK FULL"));
         } else if (!node.hasLeader()) {
             LOG.warning("/health error; no leader (status code 503)");
             reply.accept(unhealthy("RAFT NO LEADER"));
-        } else if (node.availability().isUnavailable()) {
-            new ReadCheck(reply).timedOut();
         } else {
-            var check = new ReadCheck(reply);
+            var result = new CompletableFuture<Optional<String>>();
             if (!Feature.HEALTH_REASON.in(node.release())) {
-                CompletableFuture.delayedExecutor(DEADLINE_MILLIS, TimeUnit.MILLISECONDS)
-                        .execute(check::timedOut);
+                var _ = result.completeOnTimeout(
+                        Optional.of(Refusal.TIMED_OUT.text()), DEADLINE_MILLIS, TimeUnit.MILLISECONDS);
             }
-            node.linearize(check);
+            var _ = result.thenAccept(
+                    error -> reply.accept(error.map(this::readFailed).orElseGet(this::readSucceeded)));
+            ProbeReads.linearizable(node, error -> result.complete(Optional.ofNullable(error)));
         }
+    }
+
+    private Response readSucceeded() {
+        return warmingUp.getAsBoolean() ? unhealthy("WARMING UP") : healthy();
+    }
+
+    private Response readFailed(String error) {
+        LOG.warning("/health error; QGET failed " + error + " (status code 503)");
+        return unhealthy("RANGE ERROR:" + error);
     }
 
     private Response healthy() {
@@ -93,34 +102,5 @@ final class HealthEndpoint implements HttpRouter.Handler {
     private Response unhealthy(String reason) {
         metrics.server.healthFailures.increment();
         return Response.error(503, body(false, reason));
-    }
-
-    /// A linearizable read that races with the timeout. The first to finish sends the response.
-    private final class ReadCheck implements Callback<Long> {
-        private final Consumer<Response> reply;
-        private final AtomicBoolean replied = new AtomicBoolean();
-
-        ReadCheck(Consumer<Response> reply) {
-            this.reply = reply;
-        }
-
-        @Override
-        public void onSuccess(Long revision) {
-            if (replied.compareAndSet(false, true)) {
-                reply.accept(warmingUp.getAsBoolean() ? unhealthy("WARMING UP") : healthy());
-            }
-        }
-
-        @Override
-        public void onError(Refusal error) {
-            if (replied.compareAndSet(false, true)) {
-                LOG.warning("/health error; QGET failed " + error.text() + " (status code 503)");
-                reply.accept(unhealthy("RANGE ERROR:" + error.text()));
-            }
-        }
-
-        void timedOut() {
-            onError(Refusal.TIMED_OUT);
-        }
     }
 }

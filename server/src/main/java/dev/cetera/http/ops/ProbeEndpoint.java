@@ -1,13 +1,12 @@
 package dev.cetera.http.ops;
 
-import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.http.HttpRouter;
 import dev.cetera.http.Request;
 import dev.cetera.http.Response;
 import dev.cetera.logs.Log;
 import dev.cetera.metrics.Metrics;
-import dev.cetera.node.Callback;
+import dev.cetera.node.Assessment;
 import dev.cetera.node.Node;
 import dev.cetera.version.Feature;
 import java.util.ArrayList;
@@ -26,7 +25,6 @@ final class ProbeEndpoint implements HttpRouter.Handler {
 
     private enum Check {
         DATA_CORRUPTION,
-        /// Passes on any member that responds, because a serializable read needs no quorum.
         SERIALIZABLE_READ,
         LINEARIZABLE_READ,
         NON_LEARNER;
@@ -91,31 +89,20 @@ final class ProbeEndpoint implements HttpRouter.Handler {
                         || Feature.NON_LEARNER_CHECK.in(node.release())
                         || node.report().getAutopilot())
                 .toList();
-        if (!selected.contains(Check.LINEARIZABLE_READ)) {
-            reply.accept(evaluate(request, selected, null));
-            return;
+        Consumer<@Nullable String> respond = readError -> reply.accept(evaluate(request, selected, readError));
+        if (selected.contains(Check.LINEARIZABLE_READ)) {
+            ProbeReads.linearizable(node, respond);
+        } else if (selected.contains(Check.SERIALIZABLE_READ)) {
+            ProbeReads.serializable(node, respond);
+        } else {
+            respond.accept(null);
         }
-        if (node.availability().isUnavailable()) {
-            reply.accept(evaluate(request, selected, Refusal.TIMED_OUT));
-            return;
-        }
-        node.linearize(new Callback<>() {
-            @Override
-            public void onSuccess(Long revision) {
-                reply.accept(evaluate(request, selected, null));
-            }
-
-            @Override
-            public void onError(Refusal error) {
-                reply.accept(evaluate(request, selected, error));
-            }
-        });
     }
 
     /// Evaluates the checks and returns the response.
     ///
-    /// @param readError the error of the linearizable read, or null if it succeeded or was not attempted
-    private Response evaluate(Request request, List<Check> selected, @Nullable Refusal readError) {
+    /// @param readError the error of the read, or null if it succeeded or was not attempted
+    private Response evaluate(Request request, List<Check> selected, @Nullable String readError) {
         var lines = new ArrayList<String>();
         boolean passed = true;
         for (var check : selected) {
@@ -135,17 +122,12 @@ final class ProbeEndpoint implements HttpRouter.Handler {
         return Response.text(200, String.join("\n", lines)).withHeader("X-Content-Type-Options", "nosniff");
     }
 
-    private @Nullable String failureOf(Check check, @Nullable Refusal readError) {
+    private @Nullable String failureOf(Check check, @Nullable String readError) {
         return switch (check) {
             case DATA_CORRUPTION -> isCorrupt() ? "alarm activated: CORRUPT" : node.divergence();
-            case SERIALIZABLE_READ -> null;
-            case LINEARIZABLE_READ -> {
-                if (readError != null) {
-                    var diskError = node.diskError();
-                    yield readError.text() + (diskError == null ? "" : " (" + diskError + ")");
-                }
-                yield warmingUp.getAsBoolean() ? "the member is warming up" : null;
-            }
+            case SERIALIZABLE_READ -> node.health().current().liveness() == Assessment.Verdict.PASS ? null : readError;
+            case LINEARIZABLE_READ ->
+                readError == null && warmingUp.getAsBoolean() ? "the member is warming up" : readError;
             case NON_LEARNER -> node.isLearner() ? "not supported for learner" : null;
         };
     }

@@ -3,10 +3,13 @@ package dev.cetera.rpc.service;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
-import dev.cetera.node.Availability;
+import dev.cetera.api.Refusal;
+import dev.cetera.node.Assessment;
+import dev.cetera.node.Node;
 import dev.cetera.rpc.MetadataKeys;
 import dev.cetera.rpc.RequestParser;
 import dev.cetera.rpc.call.Redirection;
+import dev.cetera.rpc.interceptor.MetricsInterceptor;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
@@ -19,16 +22,19 @@ import io.grpc.health.v1.HealthGrpc;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Set;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
-/// Implements `grpc.health.v1.Health` as etcd does. The server as a whole (the empty name) is serving, except while the
-/// member redirects clients, and during a defragmentation if that is configured. Other names are unknown; a watch on
-/// one reports that and stays open. The two messages have one field each, so no generated code is used. Thread-safe.
+/// Implements `grpc.health.v1.Health` as etcd does. The server as a whole (the empty name) is serving, except during a
+/// defragmentation if that is configured, because liveness probes use it. The name `readiness` also follows the
+/// member's [Assessment]. Other names are unknown; a watch on one reports that and stays open. The two messages have
+/// one field each, so no generated code is used. Thread-safe.
 final class HealthService {
     private static final String NAME = "grpc.health.v1.Health";
+    private static final String READINESS = "readiness";
     /// `status: SERVING`
     private static final byte[] SERVING = {1 << 3, 1};
     /// `status: NOT_SERVING`
@@ -49,8 +55,9 @@ final class HealthService {
         STAY_OPEN
     }
 
+    /// The service name of each watch.
     @GuardedBy("this")
-    private final Set<ServerCall<InputStream, InputStream>> watches = new HashSet<>();
+    private final Map<ServerCall<InputStream, InputStream>, String> watches = new HashMap<>();
 
     @GuardedBy("this")
     private int defragmentations;
@@ -59,19 +66,22 @@ final class HealthService {
     private boolean reportsDefragmentation;
 
     @GuardedBy("this")
-    private boolean isUnavailable;
+    private boolean isReady = true;
 
-    private final Availability availability;
+    private final Node node;
 
-    HealthService(Availability availability) {
-        this.availability = availability;
-        availability.addListener(this::updateAvailability);
+    HealthService(Node node) {
+        this.node = node;
+        node.health().addListener(this::updateReadiness);
     }
 
-    private synchronized void updateAvailability() {
-        if (isUnavailable != availability.isUnavailable()) {
-            isUnavailable = !isUnavailable;
-            publish();
+    private synchronized void updateReadiness() {
+        boolean wasReady = isReady;
+        isReady = node.hasLeader()
+                && node.divergence() == null
+                && node.health().current().readiness() != Assessment.Verdict.FAIL;
+        if (isReady != wasReady) {
+            publish(READINESS::equals);
         }
     }
 
@@ -85,27 +95,27 @@ final class HealthService {
             return;
         }
         if (defragmentations++ == 0) {
-            publish();
+            publish(_ -> true);
         }
         var _ = completion.thenRun(this::defragmented);
     }
 
     private synchronized void defragmented() {
         if (--defragmentations == 0) {
-            publish();
+            publish(_ -> true);
         }
     }
 
-    private synchronized void publish() {
-        for (var watch : List.copyOf(watches)) {
-            if (!watch.isCancelled()) {
-                watch.sendMessage(new ByteArrayInputStream(status()));
+    private synchronized void publish(Predicate<String> isChanged) {
+        Map.copyOf(watches).forEach((watch, service) -> {
+            if (isChanged.test(service) && !watch.isCancelled()) {
+                watch.sendMessage(new ByteArrayInputStream(status(service)));
             }
-        }
+        });
     }
 
-    private synchronized byte[] status() {
-        return defragmentations == 0 && !isUnavailable ? SERVING : NOT_SERVING;
+    private synchronized byte[] status(String service) {
+        return defragmentations == 0 && (isReady || service.isEmpty()) ? SERVING : NOT_SERVING;
     }
 
     private synchronized void removeWatch(ServerCall<InputStream, InputStream> watch) {
@@ -136,8 +146,9 @@ final class HealthService {
 
     private ServerCallHandler<InputStream, InputStream> handler(AfterResponse afterResponse) {
         return (call, headers) -> {
-            if (availability.isUnavailable() && headers.containsKey(MetadataKeys.FAILOVER)) {
-                call.close(Redirection.STATUS, new Metadata());
+            var refusal = refusalOfClientProbe(headers);
+            if (refusal != null) {
+                call.close(refusal, new Metadata());
                 return new ServerCall.Listener<>() {};
             }
             call.request(1);
@@ -155,25 +166,36 @@ final class HealthService {
         };
     }
 
+    /// Cetera's client finds the members to avoid with a check that requires a leader.
+    private @Nullable Status refusalOfClientProbe(Metadata headers) {
+        if (node.divergence() != null && MetricsInterceptor.requiresLeader(headers)) {
+            return Refusal.DIVERGED.status();
+        }
+        return node.availability().isUnavailable() && headers.containsKey(MetadataKeys.FAILOVER)
+                ? Redirection.STATUS
+                : null;
+    }
+
     private synchronized void respond(
             ServerCall<InputStream, InputStream> call, InputStream message, AfterResponse afterResponse) {
-        boolean isKnownService;
+        String service;
         try {
-            isKnownService = parseServiceName(message).isEmpty();
+            service = parseServiceName(message);
         } catch (IOException e) {
             call.close(Status.INTERNAL.withDescription("grpc: error unmarshalling request"), new Metadata());
             return;
         }
+        boolean isKnownService = service.isEmpty() || service.equals(READINESS);
         if (!isKnownService && afterResponse == AfterResponse.CLOSE) {
             call.close(Status.NOT_FOUND.withDescription("unknown service"), new Metadata());
             return;
         }
         call.sendHeaders(new Metadata());
-        call.sendMessage(new ByteArrayInputStream(isKnownService ? status() : UNKNOWN));
+        call.sendMessage(new ByteArrayInputStream(isKnownService ? status(service) : UNKNOWN));
         if (afterResponse == AfterResponse.CLOSE) {
             call.close(Status.OK, new Metadata());
         } else if (isKnownService) {
-            watches.add(call);
+            watches.put(call, service);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.cetera.rpc.service;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
@@ -28,6 +29,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Implements the KV service: `Range`, `RangeStream`, `Put`, `DeleteRange`, `Txn` and `Compact`. Thread-safe.
 final class KvService {
+    /// The read by which `etcdctl endpoint health` probes a member.
+    private static final RangeRequest HEALTH_PROBE =
+            RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("health")).build();
+
     private final Node node;
     private final ResponseHeaders headers;
     private final RpcLimits limits;
@@ -62,6 +67,20 @@ final class KvService {
             callback.onError(error);
             return;
         }
+        if (!request.equals(HEALTH_PROBE)) {
+            read(node, request, callback);
+            return;
+        }
+        node.health().awaitReady(isReady -> {
+            if (isReady) {
+                read(node, request, callback);
+            } else {
+                callback.onError(Refusal.TIMED_OUT);
+            }
+        });
+    }
+
+    private void read(Node node, RangeRequest request, Callback<RangeEncoder> callback) {
         node.range(
                 request,
                 new MappingCallback<>(

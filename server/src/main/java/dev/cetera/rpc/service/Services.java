@@ -87,7 +87,7 @@ public final class Services extends HandlerRegistry {
             CertificateAuth certificateAuth,
             RequestInterceptor interceptor) {
         this.interceptor = interceptor;
-        health = new HealthService(node.availability());
+        health = new HealthService(node);
         maxMessageBytes = limits.maxMessageBytes();
         var coreServices = Stream.of(
                 new KvService(node, limits, interceptor).definition(),
