@@ -12,7 +12,15 @@ public record ClusterStatus(boolean hasQuorum, int failureTolerance, List<Member
     /// @param role `LEADER`, `FOLLOWER` or `LEARNER`
     /// @param health `HEALTHY`, `STARTING`, `LAGGING`, `UNREACHABLE` or `DIVERGED`
     /// @param lag the number of committed entries that it has not applied, or -1 if that is unknown
+    /// @param faults each completes the sentence "The member is ..."
     /// @param cas the IDs of the cluster CAs that it trusts, first the one that it uses
     public record Member(
-            String id, String name, String role, String health, long lag, boolean autopilot, List<String> cas) {}
+            String id,
+            String name,
+            String role,
+            String health,
+            long lag,
+            boolean autopilot,
+            List<String> faults,
+            List<String> cas) {}
 }

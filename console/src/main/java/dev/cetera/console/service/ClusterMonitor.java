@@ -41,7 +41,14 @@ public final class ClusterMonitor {
     /// @param lag the highest commit index of any member minus this member's applied index
     /// @param quota the backend quota in bytes; 0 if unknown
     public record Status(
-            String version, long revision, long raftTerm, long lag, long dbSize, long dbSizeInUse, long quota) {}
+            String version,
+            boolean hasLeader,
+            long revision,
+            long raftTerm,
+            long lag,
+            long dbSize,
+            long dbSizeInUse,
+            long quota) {}
 
     /// A member, with either its status or the failure of the status request.
     public record Member(
@@ -168,6 +175,7 @@ public final class ClusterMonitor {
         long quota = detailed.dbSizeQuota() > 0 || sample == null ? detailed.dbSizeQuota() : sample.quota();
         return new Status(
                 status.version(),
+                status.leader() != 0,
                 status.header().revision(),
                 status.raftTerm(),
                 Math.max(0, commitIndex - appliedIndex),

@@ -47,7 +47,7 @@ final class ConsoleReports implements AutoCloseable {
 
     Optional<ClusterStatus> status() {
         try {
-            return ClusterStatusQuery.send(connect(), timeout).map(ConsoleReports::convert);
+            return ClusterStatusQuery.sendToMajority(connect(), timeout).map(ConsoleReports::convert);
         } catch (RpcException _) {
             return Optional.empty(); // the list of members shows the cause
         }
@@ -62,6 +62,7 @@ final class ConsoleReports implements AutoCloseable {
                         member.getHealth().name(),
                         member.getLag(),
                         member.getAutopilot(),
+                        List.copyOf(member.getFaultsList()),
                         member.hasClusterCa() ? ClusterStatusPrinter.trustedCaIds(member.getClusterCa()) : List.of()))
                 .toList();
         return new ClusterStatus(

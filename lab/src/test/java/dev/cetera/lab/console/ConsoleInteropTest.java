@@ -495,7 +495,7 @@ class ConsoleInteropTest {
     /// Expects that one member is down.
     private static void showWhatOnlyCeteraReports(boolean isCetera) {
         if (isCetera) {
-            browser.awaitText("main", "Quorum and autopilot", "Tolerates 0 failures");
+            browser.awaitText("main", "Tolerates 0 failures");
         }
         browser.click("Top");
         if (isCetera) {

@@ -2,52 +2,52 @@
 import { h } from "preact";
 import { useState } from "preact/hooks";
 import { useResource } from "../api.js";
-import { code, div, li, p, pre, span, td, tr, ul } from "../dom.js";
-import { bytes, compact, latency, number, seriesColor } from "../format.js";
-import { action, badge, card, dataTable, icon, loaded, meter, pageHeader, useDialog } from "../widgets.js";
-import { Autopilot } from "./autopilot.js";
+import { div, li, p, pre, span, ul } from "../dom.js";
+import { compact, latency, number } from "../format.js";
+import { action, badge, card, icon, loaded, pageHeader, useDialog } from "../widgets.js";
 import { Chart } from "./chart.js";
 import { Compact, Defragment, Disarm, MoveLeader } from "./maintenance.js";
+import { healthOf, isDenied, membersCard } from "./members.js";
 import { ReadFailure } from "./scope.js";
 
-/** @typedef {{version: string, revision: number, raftTerm: number, lag: number, dbSize: number, dbSizeInUse: number, quota: number}} Status */
+/** @typedef {{version: string, hasLeader: boolean, revision: number, raftTerm: number, lag: number, dbSize: number, dbSizeInUse: number, quota: number}} Status */
 /** @typedef {{id: string, name: string, endpoint: string, role: "LEADER" | "FOLLOWER" | "LEARNER", status: Status | null, problem: {reason: string, message: string} | null}} Member */
 /** @typedef {{member: string, kind: string}} Alarm */
 /** @typedef {Record<"requests" | "latency" | "fsync" | "leaderChanges" | "roundTrip", number | null>} Reading */
 /** @typedef {{members: Member[], alarms: Alarm[] | null, points: {millis: number, readings: Record<string, Reading | undefined>}[], hasLatency: boolean}} Overview */
 /** @typedef {{severity: string, member: string, message: string, remedy: string}} Finding */
+/** @typedef {import("./members.js").Assessment} Assessment */
 
 const REFRESH_MILLIS = 2000;
-const ROLES = { LEADER: "Leader", FOLLOWER: "Follower", LEARNER: "Learner" };
 /** @type {Record<string, string>} */
 const SEVERITY_TONES = { UNSAFE: "bad", WARNING: "warn" };
 
-/** @param {Member["problem"]} problem */
-function isDenied(problem) {
-  return problem?.reason === "NO_PERMISSION" || problem?.reason === "NO_USER";
-}
-
 /**
  * @param {Overview} overview
+ * @param {Assessment | null} assessment
  * @returns {[string, string]} tone and text
  */
-function health({ members, alarms }) {
+function health({ members, alarms }, assessment) {
   if (members.every(({ problem }) => isDenied(problem))) return ["", "Unknown"];
   if (alarms?.length) return ["bad", "Alarm"];
   // Reading the alarms needs a leader, which may be unreachable from here.
   if (alarms === null && !members.some(({ role }) => role === "LEADER")) return ["bad", "No leader"];
-  return members.every(({ status }) => status) ? ["good", "Healthy"] : ["warn", "Degraded"];
+  if (assessment && !assessment.hasQuorum) return ["bad", "No quorum"];
+  return members.some((member) => healthOf(member, assessment).tone) ? ["warn", "Degraded"] : ["good", "Healthy"];
 }
 
-/** @param {Overview} overview */
-function figures(overview) {
+/**
+ * @param {Overview} overview
+ * @param {Assessment | null} assessment
+ */
+function figures(overview, assessment) {
   const { members } = overview;
   const statuses = members.flatMap(({ status }) => status ?? []);
   /** @param {"revision" | "raftTerm"} field */
   const highest = (field) => (statuses.length ? number(Math.max(...statuses.map((status) => status[field]))) : "–");
   /** @type {(name: string, ...value: import("../dom.js").Children[]) => import("../dom.js").Children} */
   const figure = (name, ...value) => div("card figure", div("muted", name), div("figure-value", ...value));
-  const [tone, text] = health(overview);
+  const [tone, text] = health(overview, assessment);
   return div(
     "figures",
     figure("Health", span(`dot ${tone}`), text),
@@ -56,41 +56,6 @@ function figures(overview) {
     figure("Revision", highest("revision")),
     figure("Raft term", highest("raftTerm")),
   );
-}
-
-/** @param {Status} status */
-function backend({ dbSize, dbSizeInUse, quota }) {
-  const used = quota ? dbSize / quota : 0;
-  return td(
-    "backend",
-    div("", bytes(dbSize), quota > 0 && span("muted", ` of ${bytes(quota)}`), dbSizeInUse > 0 && span("muted in-use", `${bytes(dbSizeInUse)} in use`)),
-    quota > 0 && meter(used, used > 0.9 ? "bad" : used > 0.75 ? "warn" : ""),
-  );
-}
-
-/**
- * @param {Member} member
- * @param {number} index
- * @param {import("../dom.js").Children} actions
- */
-function memberRow({ id, name, endpoint, role, status, problem }, index, actions) {
-  const identity = [
-    td("", div("strong", span({ class: "dot", style: { background: seriesColor(index) } }), name || "(not started)"), code("muted small", id)),
-    td("", code("", endpoint)),
-  ];
-  const state = status
-    ? [
-        td("", badge(role === "LEADER" ? "accent" : "", ROLES[role])),
-        td("", status.version),
-        td("right", number(status.lag)),
-        backend(status),
-        td("right nowrap", actions),
-      ]
-    : [
-        td("", badge("bad", isDenied(problem) ? "No permission" : "Unreachable")),
-        td({ class: "muted", colSpan: 4 }, problem?.message),
-      ];
-  return tr({ key: id }, identity, state);
 }
 
 /** @param {Overview} overview */
@@ -142,6 +107,9 @@ function Doctor() {
 export function ClusterView({ settings: { allowWrites } }) {
   /** @type {import("../api.js").Resource<Overview>} */
   const overview = useResource("cluster", {}, { refreshMillis: REFRESH_MILLIS });
+  /** @type {import("../api.js").Resource<{status: Assessment | null}>} */
+  const clusterStatus = useResource("status", {}, { refreshMillis: REFRESH_MILLIS });
+  const assessment = clusterStatus.data?.status ?? null;
   const [openDialog, showDialog] = useDialog();
   const onDone = overview.reload;
 
@@ -168,18 +136,10 @@ export function ClusterView({ settings: { allowWrites } }) {
   const show = (data) =>
     div(
       "stack",
-      h(ReadFailure, { key: health(data)[1] }),
+      h(ReadFailure, { key: health(data, assessment)[1] }),
       data.alarms?.map((alarm) => alarmBanner(alarm, data.members)),
-      figures(data),
-      card(
-        "Members",
-        span("muted small", data.alarms === null ? "Alarms cannot be read" : !data.alarms.length && "No alarms"),
-        dataTable(
-          ["Member", "Endpoint", "Role", "Release", ">Raft lag", "Backend", ""],
-          data.members.map((member, index) => memberRow(member, index, memberActions(member))),
-        ),
-      ),
-      h(Autopilot, null),
+      figures(data, assessment),
+      membersCard(data, assessment, memberActions),
       charts(data),
       h(Doctor, null),
     );
