@@ -64,7 +64,14 @@ class FailoverInteropTest {
         faults.inject(FOLLOWER_DISK_HUNG, victim);
         assertServes(api, "hanging-");
         awaitStatus(cluster, victim, "is on a slow or hung disk");
-        assertServes(api, "hung-");
+        awaitStatus(cluster, cluster.leader(), "tolerates 0 failures");
+        // A rolling restart stops the next member only while all are ready.
+        for (int round = 0; round < 3; round++) {
+            assertServes(api, "hung-" + round + "-");
+            for (var member : cluster.members()) {
+                assertThat(member.get("/readyz").statusCode()).isEqualTo(member == victim ? 503 : 200);
+            }
+        }
         assertThat(victim.get("/metrics").body()).containsPattern("action=\"early_apply\"} [1-9]");
 
         ProcessHandle.of(victim.pid()).orElseThrow().destroyForcibly();
