@@ -116,6 +116,9 @@ record GrpcRequestHeaders(
                 metadata.put(MetadataKeys.ALL.get(i), value.toString());
             }
         }
+        if (timeoutNanos != NO_TIMEOUT) {
+            metadata.put(MetadataKeys.TIMEOUT, timeoutNanos);
+        }
         return metadata;
     }
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Whether a member can serve requests that need a quorum. It holds the calls of clients that are known to retry while
@@ -16,8 +17,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Guarded by its own lock; callbacks run outside it.
 public final class Availability {
-    /// The attempts that etcd's client makes. Refusals are paced so that these outlast the request timeout.
+    /// The attempts that etcd's client makes. Refusals are paced so that these last as long as with etcd.
     private static final int CLIENT_ATTEMPTS = 100;
+
+    /// For how long a call that requires a leader is sent to other members before it gets etcd's error.
+    private static final long LEADER_SEARCH_NANOS = 250_000_000;
 
     private static final int MAX_HELD = 65_536;
 
@@ -40,16 +44,32 @@ public final class Availability {
         }
     }
 
-    private record HeldCall(long sinceNanos, Runnable start, Runnable refuse) {}
+    /// What a member that cannot serve knows about the other voters.
+    ///
+    /// @param mayServe false if they are known to have no quorum without this member
+    /// @param haveFailover whether all of them take part in failover
+    public record Peers(boolean mayServe, boolean haveFailover) {}
+
+    /// One attempt of a call.
+    ///
+    /// @param fingerprint a hash that is equal for all attempts of the call
+    /// @param timeoutNanos the time until its deadline, or [#NO_TIMEOUT]
+    public record Attempt(int fingerprint, long timeoutNanos) {
+        public static final long NO_TIMEOUT = Long.MAX_VALUE;
+    }
+
+    private record HeldCall(long dueNanos, Runnable start, Runnable refuse) {}
 
     private final TimeSource time;
+    private final long requestTimeoutNanos;
     private final long paceNanos;
     private final Executor executor;
     private final Counter refusals;
     private final ArrayDeque<HeldCall> held = new ArrayDeque<>();
     private final Set<Runnable> listeners = new LinkedHashSet<>();
+    private final RetryTracker retries = new RetryTracker();
     private volatile State state = State.SERVING;
-    private boolean wasUnavailable;
+    private volatile Peers peers = new Peers(true, true);
     private boolean isClosed;
 
     /// Creates the state of a member that serves.
@@ -57,6 +77,7 @@ public final class Availability {
     /// @param executor starts the calls that were held
     public Availability(TimeSource time, long requestTimeoutNanos, Executor executor, Counter refusals) {
         this.time = time;
+        this.requestTimeoutNanos = requestTimeoutNanos;
         this.paceNanos = requestTimeoutNanos / CLIENT_ATTEMPTS;
         this.executor = executor;
         this.refusals = refusals;
@@ -70,11 +91,57 @@ public final class Availability {
         return state.reason() != null;
     }
 
+    public Peers peers() {
+        return peers;
+    }
+
+    public void setPeers(Peers known) {
+        peers = known;
+    }
+
+    /// Returns whether clients should move their streams and connections, because another member may serve them.
+    public boolean shouldClientsMove() {
+        return isUnavailable() && peers.mayServe();
+    }
+
+    /// Returns whether a call that requires a leader is refused as safe to repeat, and counts that. A call that keeps
+    /// coming back has no other member, and its caller wants to learn promptly that there is no leader.
+    public synchronized boolean redirectsWithoutLeader(Attempt attempt) {
+        boolean redirects = shouldClientsMove()
+                && attempt.timeoutNanos() > LEADER_SEARCH_NANOS
+                && retries.record(attempt, time.nanos(), _ -> 0) < LEADER_SEARCH_NANOS;
+        if (redirects) {
+            refusals.increment();
+        }
+        return redirects;
+    }
+
+    /// Like [#hold], for a call that etcd's client also repeats after a timeout, so that each of its attempts lasts a
+    /// request timeout with etcd. The first attempts are refused promptly, and those that come back ever later.
+    public void holdRepeatable(Attempt attempt, Runnable start, Runnable refuse) {
+        long holdNanos = paceNanos;
+        if (attempt.timeoutNanos() > requestTimeoutNanos) {
+            synchronized (this) {
+                holdNanos = backoffNanos(retries.record(attempt, time.nanos(), this::backoffNanos));
+            }
+        }
+        holdFor(holdNanos, start, refuse);
+    }
+
+    /// The maximum exceeds the request timeout, to make up for the short first attempts.
+    private long backoffNanos(long ageNanos) {
+        return Math.clamp(ageNanos / 2, paceNanos, requestTimeoutNanos / 5 * 6);
+    }
+
     /// Runs exactly one of the two actions: `start` once the member serves, or `refuse` once it is known not to.
     public void hold(Runnable start, Runnable refuse) {
+        holdFor(paceNanos, start, refuse);
+    }
+
+    private void holdFor(long nanos, Runnable start, Runnable refuse) {
         synchronized (this) {
             if (state != State.SERVING && !isClosed && held.size() < MAX_HELD) {
-                held.add(new HeldCall(time.nanos(), start, refuse));
+                held.add(new HeldCall(time.nanos() + nanos, start, refuse));
                 return;
             }
         }
@@ -86,7 +153,7 @@ public final class Availability {
         refusals.increment();
     }
 
-    /// Adds a listener that runs at each tick while the member is unavailable, and once afterwards.
+    /// Adds a listener that runs at each tick while the member is unavailable.
     public synchronized void addListener(Runnable listener) {
         listeners.add(listener);
     }
@@ -115,6 +182,7 @@ public final class Availability {
         synchronized (this) {
             calls = List.copyOf(held);
             held.clear();
+            retries.clear();
         }
         for (var call : calls) {
             try {
@@ -129,15 +197,14 @@ public final class Availability {
     public void tick(long nowNanos) {
         var due = new ArrayList<Runnable>();
         synchronized (this) {
-            boolean isUnavailable = isUnavailable();
-            while (isUnavailable && !held.isEmpty() && nowNanos - held.element().sinceNanos() >= paceNanos) {
-                refusals.increment();
-                due.add(held.remove().refuse());
+            if (!isUnavailable()) {
+                return;
             }
-            if (isUnavailable || wasUnavailable) {
-                due.addAll(listeners);
-            }
-            wasUnavailable = isUnavailable;
+            Predicate<HeldCall> isDue = call -> nowNanos - call.dueNanos() >= 0;
+            held.stream().filter(isDue).forEach(call -> due.add(call.refuse()));
+            held.removeIf(isDue);
+            refusals.add(due.size());
+            due.addAll(listeners);
         }
         due.forEach(Runnable::run);
     }

@@ -1,6 +1,7 @@
 package dev.cetera.rpc;
 
 import io.grpc.Metadata;
+import io.grpc.internal.GrpcUtil;
 import java.util.List;
 
 /// The metadata keys that the services read. A transport may drop all other metadata.
@@ -27,6 +28,9 @@ public final class MetadataKeys {
 
     /// Set by a client that repeats its call at another member if this one redirects it.
     public static final Metadata.Key<String> FAILOVER = key("cetera-failover");
+
+    /// The call's timeout in nanoseconds. The transport handles it, so it is not in [#ALL].
+    public static final Metadata.Key<Long> TIMEOUT = GrpcUtil.TIMEOUT_KEY;
 
     /// The keys that describe the client's library, and not its request.
     public static final List<Metadata.Key<String>> LIBRARY = List.of(CLIENT_VERSION, USER_AGENT, FAILOVER);

@@ -155,6 +155,9 @@ public final class Failover {
 
     private void updateAvailability(Raft raft) {
         var next = monitor.updateState(raft);
+        if (next.reason() != null) {
+            availability.setPeers(monitor.peers(raft));
+        }
         if (next == availability.state()) {
             return;
         }

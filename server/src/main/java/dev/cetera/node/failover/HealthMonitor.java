@@ -4,6 +4,7 @@ import dev.cetera.cluster.MemberId;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Assessment;
 import dev.cetera.node.Assessment.Verdict;
+import dev.cetera.node.Availability;
 import dev.cetera.node.Availability.State;
 import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.RaftTransport;
@@ -107,6 +108,11 @@ final class HealthMonitor {
                 backend.blocksWrites() && !backend.isDiskFull() && raft.status().role() != Role.LEADER;
         boolean isStalled = isBackendStalled || wal.stalledTicks() >= thresholds.election();
         return isBehind && isStalled ? State.DISK_STALLED : State.SERVING;
+    }
+
+    Availability.Peers peers(Raft raft) {
+        return new Availability.Peers(
+                isQuorum(raft, links::mayServe), links.peers().stream().allMatch(transport::supportsFailover));
     }
 
     /// The silence of a peer that sends no reports means nothing.

@@ -151,6 +151,13 @@ final class PeerLinks {
         return link == null ? 0 : link.unacknowledged.ticks();
     }
 
+    /// Returns false if the peer's process seems to be gone, or it reports that it does not serve.
+    boolean mayServe(long peer) {
+        var link = links.get(peer);
+        var report = report(peer);
+        return link != null && !link.isDown && (report == null || report.isServing());
+    }
+
     boolean isConnected(long member) {
         return silentTicks(member) < timeoutTicks;
     }

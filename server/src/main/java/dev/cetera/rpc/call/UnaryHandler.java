@@ -10,6 +10,8 @@ import dev.cetera.node.StreamedRange;
 import dev.cetera.node.StreamedResponse;
 import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.ClientConnection;
+import dev.cetera.rpc.MethodTraits;
+import dev.cetera.rpc.Redirection;
 import dev.cetera.rpc.interceptor.CallerContext;
 import dev.cetera.rpc.interceptor.LearnerInterceptor;
 import dev.cetera.schema.KeyValue;
@@ -79,10 +81,13 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
                 return;
             }
             var availability = node.availability();
-            if (Redirection.appliesTo(parsed, availability.state()) && Redirection.isRetried(headers)) {
-                availability.hold(() -> resume(parsed), this::redirect);
-            } else {
+            if (!Redirection.appliesTo(call, parsed, availability.state()) || !Redirection.isRetried(headers)) {
                 start(parsed);
+            } else if (MethodTraits.of(call.getMethodDescriptor()).has(MethodTraits.Trait.REPEATABLE)) {
+                var attempt = Redirection.attempt(call, headers, parsed.toByteString());
+                availability.holdRepeatable(attempt, () -> resume(parsed), this::redirect);
+            } else {
+                availability.hold(() -> resume(parsed), this::redirect);
             }
         }
 
@@ -96,9 +101,7 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
 
         private void redirect() {
             memory.release();
-            if (!call.isCancelled()) {
-                call.close(Redirection.STATUS, new Metadata());
-            }
+            Redirection.refuse(call);
         }
 
         private void start(Q parsed) {

@@ -1,11 +1,13 @@
 package dev.cetera.rpc.interceptor;
 
+import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
 import dev.cetera.metrics.Counter;
 import dev.cetera.metrics.GrpcMetrics;
 import dev.cetera.metrics.WatchSendMetrics;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.MetadataKeys;
+import dev.cetera.rpc.Redirection;
 import dev.cetera.rpc.ReleaseErrors;
 import io.grpc.Attributes;
 import io.grpc.Context;
@@ -106,7 +108,11 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         metrics.recordRequest(type, headers.get(MetadataKeys.CLIENT_VERSION));
         var countingCall = new CountingCall<>(call, node, metrics, counters, type == MethodType.UNARY, inFlight);
         if (type != MethodType.BIDI_STREAMING && !node.hasLeader() && requiresLeader(headers)) {
-            countingCall.close(Refusal.NO_LEADER.status(), new Metadata());
+            // etcd's client does not repeat a write after the error for a missing leader.
+            boolean redirects = type == MethodType.UNARY
+                    && Redirection.isGoClient(headers)
+                    && node.availability().redirectsWithoutLeader(Redirection.attempt(call, headers, ByteString.EMPTY));
+            countingCall.close(redirects ? Redirection.STATUS : Refusal.NO_LEADER.status(), new Metadata());
             return new ServerCall.Listener<>() {};
         }
         return new CountingListener<>(next.startCall(countingCall, headers), countingCall);

@@ -7,9 +7,9 @@ import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cetera.node.Availability;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
+import dev.cetera.rpc.Redirection;
 import dev.cetera.rpc.RequestParser;
 import dev.cetera.rpc.call.ClientRequest;
-import dev.cetera.rpc.call.Redirection;
 import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.ResponseHeaders;
 import dev.cetera.rpc.interceptor.CallerContext;
@@ -233,8 +233,9 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
 
         /// A stalled disk does not stop renewals, which the leader serves from memory.
         private synchronized void redirectIfUnavailable() {
-            if (!closed && node.availability().state() == Availability.State.NO_QUORUM) {
-                node.availability().countRefusal();
+            var availability = node.availability();
+            if (!closed && availability.state() == Availability.State.NO_QUORUM && availability.shouldClientsMove()) {
+                availability.countRefusal();
                 close(Redirection.STATUS);
             }
         }

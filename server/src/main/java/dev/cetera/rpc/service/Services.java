@@ -16,6 +16,7 @@ import dev.cetera.rpc.interceptor.CertificateAuth;
 import dev.cetera.rpc.interceptor.DivergenceInterceptor;
 import dev.cetera.rpc.interceptor.LearnerInterceptor;
 import dev.cetera.rpc.interceptor.MetricsInterceptor;
+import dev.cetera.rpc.interceptor.RedirectionInterceptor;
 import dev.cetera.rpc.interceptor.RequestParsingGuard;
 import io.grpc.HandlerRegistry;
 import io.grpc.MethodDescriptor.MethodType;
@@ -142,6 +143,7 @@ public final class Services extends HandlerRegistry {
         return new ExtendedRegistry(
                 this,
                 extraServices.stream()
+                        .map(service -> ServerInterceptors.intercept(service, new RedirectionInterceptor(node)))
                         .map(service -> withInterceptors(
                                 RequestParsingGuard.service(service, maxMessageBytes), node, metrics, new LongAdder()))
                         .toList());

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.api.Refusal;
 import dev.cetera.cluster.Members;
 import dev.cetera.mvcc.Outcome;
+import dev.cetera.node.Availability.Attempt;
 import dev.cetera.node.Availability.State;
 import dev.cetera.node.Caller;
 import dev.cetera.node.engine.InMemoryCluster.TestMember;
@@ -249,5 +250,64 @@ class FailoverTest {
         follower.stalledStages.clear();
         cluster.runUntilIdle();
         assertThat(stateOf(follower)).isEqualTo(State.SERVING);
+    }
+
+    /// Repeats a read at the follower as etcd's client does, and returns for how many milliseconds its attempts last.
+    private long millisOfAttempts(int attempts, long timeoutMillis) throws Exception {
+        long millis = 0;
+        for (int i = 0; i < attempts; i++) {
+            var refusals = new ArrayList<Boolean>();
+            long remaining = timeoutMillis == 0 ? Attempt.NO_TIMEOUT : (timeoutMillis - millis) * 1_000_000;
+            follower.engine()
+                    .failover()
+                    .availability()
+                    .holdRepeatable(new Attempt(1, remaining), () -> {}, () -> refusals.add(true));
+            for (; refusals.isEmpty(); millis += 100) {
+                cluster.advanceTime(100);
+            }
+        }
+        return millis;
+    }
+
+    @Test
+    void theAttemptsOfAReadLastUntilItsDeadlineOrAsLongAsWithEtcd() throws Exception {
+        cluster.partition(follower);
+        cluster.advanceTime(2000);
+        assertThat(millisOfAttempts(100, 60_000)).isGreaterThanOrEqualTo(60_000);
+        assertThat(millisOfAttempts(100, 0)).isGreaterThanOrEqualTo(700_000);
+    }
+
+    @Test
+    void equalReadsThatSucceedElsewhereAreAllRefusedPromptly() throws Exception {
+        cluster.partition(follower);
+        cluster.advanceTime(2000);
+        for (int i = 0; i < 50; i++) {
+            assertThat(millisOfAttempts(1, 60_000)).isEqualTo(100);
+        }
+    }
+
+    @Test
+    void aCallThatRequiresALeaderAndKeepsComingBackIsNoLongerRedirected() throws Exception {
+        cluster.partition(follower);
+        cluster.advanceTime(2000);
+        var availability = follower.engine().failover().availability();
+        assertThat(availability.redirectsWithoutLeader(new Attempt(1, 5_000_000_000L)))
+                .isTrue();
+        cluster.advanceTime(300);
+        assertThat(availability.redirectsWithoutLeader(new Attempt(1, 4_700_000_000L)))
+                .isFalse();
+        assertThat(availability.redirectsWithoutLeader(new Attempt(1, 5_000_000_000L)))
+                .isTrue();
+    }
+
+    @Test
+    void clientsStayIfTheOthersAreKnownToHaveNoQuorum() throws Exception {
+        cluster.partition(follower);
+        cluster.advanceTime(2000);
+        var availability = follower.engine().failover().availability();
+        assertThat(availability.shouldClientsMove()).isTrue();
+        follower.engine().receiver().disconnected(other.id());
+        cluster.advanceTime(100);
+        assertThat(availability.shouldClientsMove()).isFalse();
     }
 }

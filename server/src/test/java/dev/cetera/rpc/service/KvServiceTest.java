@@ -476,6 +476,11 @@ final class KvServiceTest {
 
             assertThat(errorStatus(() -> retrying.put(put("a"))).getDescription())
                     .isEqualTo(Refusal.REDIRECTED);
+            var compareOnly = TxnRequest.newBuilder()
+                    .addCompare(Compare.newBuilder().setKey(bytes("a")))
+                    .build();
+            assertThat(errorStatus(() -> retrying.txn(compareOnly)).getDescription())
+                    .isEqualTo(Refusal.REDIRECTED);
             var serializable = RangeRequest.newBuilder().setKey(bytes("a")).setSerializable(true);
             assertThat(retrying.range(serializable.build()).getCount()).isZero();
             assertThat(kv.put(put("a")).getHeader().getRevision()).isEqualTo(2);
