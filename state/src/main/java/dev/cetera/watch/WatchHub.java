@@ -1,5 +1,8 @@
 package dev.cetera.watch;
 
+import dev.cetera.mvcc.Outcome;
+import dev.cetera.mvcc.RevisionChanges;
+import dev.cetera.scan.ScanAbortedException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -15,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 /// No call blocks, except to read previous values and short gaps from the store.
 public final class WatchHub {
     private static final String DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
+
+    /// A revision of which more keys would have to be examined is assumed to contain an event.
+    private static final int MAX_REPEAT_CHECK_STEPS = 256;
 
     private final EventRing ring;
     private final HistorySource historySource;
@@ -178,6 +184,29 @@ public final class WatchHub {
         return stream.unsynced.isEmpty()
                 && stream.canSendEvents()
                 && stream.watchers.values().stream().allMatch(watcher -> watcher.resumeRevision >= compactRevision);
+    }
+
+    /// Returns whether resuming could deliver an event that the client has had, or one from before its watch. etcd's
+    /// clients resume at the revision of the creation, and older ones at that of a progress notification.
+    public boolean mayRepeatEvent(WatchStream stream) throws IOException {
+        for (var watcher : stream.watchers.values()) {
+            if (watcher.resumeRevision <= ring.newestRevision() && mayHaveEvent(watcher, watcher.resumeRevision)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean mayHaveEvent(Watcher watcher, long revision) throws IOException {
+        if (!(historySource.changes(revision, watcher.watcherGroup.range())
+                instanceof Outcome.Success<RevisionChanges>(var changes))) {
+            return true;
+        }
+        try (changes) {
+            return changes.scan(0, MAX_REPEAT_CHECK_STEPS, (_, _) -> false) != RevisionChanges.END;
+        } catch (ScanAbortedException _) {
+            return true;
+        }
     }
 
     private static boolean isIdInUse(WatchStream stream, long watchId) {

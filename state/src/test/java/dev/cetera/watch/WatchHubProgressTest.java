@@ -93,4 +93,17 @@ final class WatchHubProgressTest {
         requestProgress();
         assertThat(hub.isResumable(stream)).isTrue();
     }
+
+    @Test
+    void resumingAtTheRevisionOfTheCreationOrOfAProgressNotificationMayRepeatItsEvent() throws IOException {
+        client.consumeRequestPermit();
+        hub.create(stream, WatchSpec.of(KeyRange.of(new byte[] {'x'}, new byte[0])));
+        assertThat(hub.mayRepeatEvent(stream)).isFalse();
+        watchFrom(0);
+        assertThat(hub.mayRepeatEvent(stream)).isTrue();
+        writeUpTo(11);
+        assertThat(hub.mayRepeatEvent(stream)).isFalse();
+        requestProgress();
+        assertThat(hub.mayRepeatEvent(stream)).isTrue();
+    }
 }

@@ -6,12 +6,12 @@ import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.rpc.ClientConnection;
+import dev.cetera.rpc.Redirection;
 import dev.cetera.rpc.ReleaseErrors;
 import dev.cetera.rpc.RequestParser;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.call.Client;
 import dev.cetera.rpc.call.ClientRequest;
-import dev.cetera.rpc.call.Redirection;
 import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.interceptor.CallerContext;
 import dev.cetera.version.Feature;
@@ -26,6 +26,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,14 +46,28 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
         NOT_REQUIRED
     }
 
+    /// How a client resumes its watches if the stream ends.
+    enum Resumption {
+        /// It is not known to.
+        NONE,
+        /// etcd's Go client may repeat a revision, and gives up if it cannot log in or its token has expired.
+        GO_CLIENT,
+        /// It has asked to be redirected.
+        EXACT;
+
+        static Resumption of(Metadata headers) {
+            if (Redirection.isGoClient(headers)) {
+                return GO_CLIENT;
+            }
+            return Redirection.isRetried(headers) ? EXACT : NONE;
+        }
+    }
+
     private final ServerCall<InputStream, WatchMessage> call;
     private final RpcLimits limits;
     private final WatchDispatcher dispatcher;
     private final LeaderRequirement leaderRequirement;
-
-    /// Whether the client resumes its watches on a new stream if this one ends.
-    private final boolean isRetried;
-
+    private final Resumption resumption;
     private final WatchSender sender;
     private final RequestInterceptor interceptor;
 
@@ -67,15 +82,20 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     private @Nullable TransferTimeout transferTimeout;
 
     private boolean flushScheduled;
-    private boolean ended;
-    private long openedNanos;
+    private boolean hasHadWatch;
+
+    /// Also read by the thread that resolves a token.
+    private volatile boolean ended;
+
+    /// When the call was opened, or last considered for redirection.
+    private long consideredNanos;
 
     WatchCall(
             ServerCall<InputStream, WatchMessage> call,
             RpcLimits limits,
             WatchDispatcher dispatcher,
             LeaderRequirement leaderRequirement,
-            boolean isRetried,
+            Resumption resumption,
             RequestInterceptor interceptor) {
         this.interceptor = interceptor;
         this.client = Client.of(caller, ClientConnection.of(call.getAttributes()));
@@ -83,7 +103,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
         this.limits = limits;
         this.dispatcher = dispatcher;
         this.leaderRequirement = leaderRequirement;
-        this.isRetried = isRetried;
+        this.resumption = resumption;
         this.sender = WatchSender.of(
                 call, limits.maxUnreadBytes(), this::onReady, dispatcher.inFlightBytesCounter(), dispatcher.memory());
     }
@@ -140,6 +160,10 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
 
             @Override
             public void onError(Refusal error) {
+                if (error == Refusal.TIMED_OUT && !ended) {
+                    create(request); // as in etcd, it waits until this member can check the token
+                    return;
+                }
                 clientRequest(request, new Caller.Unknown()).complete(error.status(), null);
                 submit((hub, openStream) -> hub.rejectCreate(openStream, cancelReason(error)));
             }
@@ -164,6 +188,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
             } else {
                 caller = authenticatedCaller;
                 client = clientRequest.client();
+                hasHadWatch = true;
                 hub.create(openStream, spec);
             }
         });
@@ -232,7 +257,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     /// Registers the call with the hub.
     void open(WatchHub hub, long nowNanos) {
         stream = hub.open(this, nowNanos);
-        openedNanos = nowNanos;
+        consideredNanos = nowNanos;
     }
 
     /// Cancels the watches that the caller may no longer read after a permission change. The auth revision of its
@@ -248,12 +273,31 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
         return leaderRequirement == LeaderRequirement.REQUIRED;
     }
 
-    /// Ends a call that was opened before the given time, if its client loses nothing by resuming it, even here.
-    void redirect(WatchHub hub, long openedBeforeNanos) {
-        if (isRetried && stream != null && openedNanos - openedBeforeNanos < 0 && hub.isResumable(stream)) {
+    /// Ends the call if its client can open the next, even here, and will see the same events. That is checked at
+    /// most once in `intervalNanos`.
+    void redirect(WatchHub hub, long nowNanos, long intervalNanos) throws IOException {
+        if (stream == null || nowNanos - consideredNanos <= intervalNanos) {
+            return;
+        }
+        consideredNanos = nowNanos;
+        boolean isHarmless = switch (resumption) {
+            case NONE -> false;
+            case EXACT -> hub.isResumable(stream);
+            case GO_CLIENT -> canGoClientReopen() && hub.isResumable(stream) && !hub.mayRepeatEvent(stream);
+        };
+        if (isHarmless) {
             dispatcher.context().availability().countRefusal();
             end(hub, Redirection.STATUS);
         }
+    }
+
+    /// A token may have expired at other members, unless it is too new for this one. Both a login and an etcd member
+    /// refuse at once what requires a leader, whereas an open stream outlasts a short election.
+    private boolean canGoClientReopen() {
+        boolean haveFailover = dispatcher.context().availability().peers().haveFailover();
+        return CallerContext.credential(call).token() == null
+                ? haveFailover || !requiresLeader()
+                : haveFailover && !requiresLeader() && !hasHadWatch;
     }
 
     /// Ends the call from the server side.

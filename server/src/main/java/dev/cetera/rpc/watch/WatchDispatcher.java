@@ -340,15 +340,15 @@ public final class WatchDispatcher {
     }
 
     /// A client may come back, or have no other member, so calls last longer as the fault does.
-    private void redirectIfUnavailable(long now) {
-        if (!context.availability().isUnavailable()) {
+    private void redirectIfUnavailable(long now) throws IOException {
+        if (!context.availability().shouldClientsMove()) {
             availableNanos = now;
             return;
         }
         long lifetimeNanos = Math.min((now - availableNanos + electionTimeoutNanos) / 5, 2 * electionTimeoutNanos);
         for (var call : List.copyOf(calls)) {
             if (!call.requiresLeader() || checksWithoutLeader < MAX_CHECKS_WITHOUT_LEADER - 1) {
-                call.redirect(hub, now - lifetimeNanos);
+                call.redirect(hub, now, lifetimeNanos);
             }
         }
     }

@@ -4,7 +4,6 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.rpc.RequestParser;
 import dev.cetera.rpc.RpcLimits;
-import dev.cetera.rpc.call.Redirection;
 import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.ServiceBuilder;
 import dev.cetera.rpc.interceptor.MetricsInterceptor;
@@ -47,7 +46,7 @@ public final class WatchService {
         var leader = MetricsInterceptor.requiresLeader(metadata)
                 ? WatchCall.LeaderRequirement.REQUIRED
                 : WatchCall.LeaderRequirement.NOT_REQUIRED;
-        var watch = new WatchCall(call, limits, dispatcher, leader, Redirection.isRetried(metadata), interceptor);
+        var watch = new WatchCall(call, limits, dispatcher, leader, WatchCall.Resumption.of(metadata), interceptor);
         watch.begin();
         return watch;
     }
