@@ -85,7 +85,8 @@ public interface Node extends PeerRequestHandler {
     /// Resolves a token to the caller it was issued to.
     ///
     /// @param callback fails with `INVALID_TOKEN` if the token is not valid. From release 3.4 on, the caller is
-    ///     anonymous instead while authentication is disabled.
+    ///     anonymous instead while authentication is disabled. Fails with `TIMED_OUT` if the token is newer than
+    ///     what this member has applied, so that it cannot be checked yet.
     void resolveToken(String token, Callback<Caller> callback);
 
     /// Checks a password and issues a token.

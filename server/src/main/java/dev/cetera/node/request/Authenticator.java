@@ -10,6 +10,7 @@ import dev.cetera.auth.AuthSnapshot;
 import dev.cetera.auth.PasswordHasher;
 import dev.cetera.logs.Log;
 import dev.cetera.mvcc.Outcome;
+import dev.cetera.node.Availability;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
@@ -38,6 +39,7 @@ final class Authenticator {
 
     private final MemberState state;
     private final Consensus consensus;
+    private final Availability availability;
     private final Proposer proposer;
     private final BackgroundTasks tasks;
     private final Supplier<AuthSnapshot> authState;
@@ -51,12 +53,14 @@ final class Authenticator {
     Authenticator(
             MemberState state,
             Consensus consensus,
+            Availability availability,
             Proposer proposer,
             BackgroundTasks tasks,
             NodeEnvironment environment,
             BlockingExecutor executor) {
         this.state = state;
         this.consensus = consensus;
+        this.availability = availability;
         this.proposer = proposer;
         this.tasks = tasks;
         this.authState = state.machine().authStore()::current;
@@ -74,31 +78,37 @@ final class Authenticator {
         } else if (index <= state.appliedIndex()) {
             readAtIndex(token, index, callback);
         } else {
-            tasks.whenApplied(index, invalidTokenOnError(callback, () -> readAtIndex(token, index, callback)));
+            tasks.whenApplied(index, new Callback<>() {
+                @Override
+                public void onSuccess(Long appliedIndex) {
+                    readAtIndex(token, index, callback);
+                }
+
+                @Override
+                public void onError(Refusal refusal) {
+                    rejectIfUncommitted(index, refusal, callback);
+                }
+            });
         }
+    }
+
+    /// Only the leader can show that an index does not exist, as in a token from before a restore.
+    private void rejectIfUncommitted(long index, Refusal waitError, Callback<Caller> callback) {
+        if (availability.state() != Availability.State.SERVING) {
+            callback.onError(waitError);
+            return;
+        }
+        consensus.confirmLeader(Callback.andThen(
+                callback, commitIndex -> callback.onError(index > commitIndex ? Refusal.INVALID_TOKEN : waitError)));
     }
 
     /// A token's entry was committed before its client got it, so a linearizable read waits for that entry.
     private void readAtIndex(String token, long index, Callback<Caller> callback) {
         if (index == state.appliedIndex() && tokenProvider.mayNeedNextEntry(token)) {
-            consensus.linearize(invalidTokenOnError(callback, () -> readToken(token, callback)));
+            consensus.linearize(Callback.andThen(callback, _ -> readToken(token, callback)));
         } else {
             readToken(token, callback);
         }
-    }
-
-    private static Callback<Long> invalidTokenOnError(Callback<Caller> callback, Runnable nextStep) {
-        return new Callback<>() {
-            @Override
-            public void onSuccess(Long appliedIndex) {
-                nextStep.run();
-            }
-
-            @Override
-            public void onError(Refusal refusal) {
-                callback.onError(Refusal.INVALID_TOKEN);
-            }
-        };
     }
 
     private void readToken(String token, Callback<Caller> callback) {

@@ -74,7 +74,14 @@ record RequestHandlers(
                 new MaintenanceRequests(
                         state, engine.shutdown()::fail, environment, requests, hashExecutor, maintenanceExecutor),
                 new AuthRequests(state, environment.passwordHasher(), requests, peerVersions, passwordExecutor),
-                new Authenticator(state, engine.consensus(), proposer, tasks, environment, passwordExecutor),
+                new Authenticator(
+                        state,
+                        engine.consensus(),
+                        engine.failover().availability(),
+                        proposer,
+                        tasks,
+                        environment,
+                        passwordExecutor),
                 new V2Requests(state, proposer, environment.passwordHasher(), passwordExecutor),
                 engine.consensus(),
                 engine.failover().availability(),

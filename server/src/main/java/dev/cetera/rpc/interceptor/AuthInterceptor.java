@@ -1,18 +1,23 @@
 package dev.cetera.rpc.interceptor;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
+import dev.cetera.node.Availability;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.AuthPolicy;
 import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.MethodTraits;
+import dev.cetera.rpc.Redirection;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -23,13 +28,19 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
     private final ServerCallHandler<Q, A> next;
     private final Node node;
     private final AuthPolicy authPolicy;
+    private final boolean isUnary;
     private final CertificateAuth certificateAuth;
 
     private AuthInterceptor(
-            ServerCallHandler<Q, A> next, Node node, AuthPolicy authPolicy, CertificateAuth certificateAuth) {
+            ServerCallHandler<Q, A> next,
+            Node node,
+            AuthPolicy authPolicy,
+            boolean isUnary,
+            CertificateAuth certificateAuth) {
         this.next = next;
         this.node = node;
         this.authPolicy = authPolicy;
+        this.isUnary = isUnary;
         this.certificateAuth = certificateAuth;
     }
 
@@ -47,9 +58,11 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
             ServerMethodDefinition<Q, A> original, Node node, CertificateAuth certificateAuth) {
         var authPolicy = MethodTraits.of(original.getMethodDescriptor()).auth();
         var next = original.getServerCallHandler();
+        boolean isUnary = original.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY;
         return authPolicy == AuthPolicy.NEVER
                 ? original
-                : original.withServerCallHandler(new AuthInterceptor<>(next, node, authPolicy, certificateAuth));
+                : original.withServerCallHandler(
+                        new AuthInterceptor<>(next, node, authPolicy, isUnary, certificateAuth));
     }
 
     @Override
@@ -65,8 +78,8 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         }
         var token = callCredential.token();
         if (token != null) {
-            var authenticating = new AuthenticatingListener(call, headers);
-            node.resolveToken(token, authenticating);
+            var authenticating = new AuthenticatingListener(call, headers, token);
+            authenticating.resolve();
             return authenticating.listener();
         }
         var name = callCredential.name();
@@ -78,6 +91,7 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
     private final class AuthenticatingListener extends ServerCall.Listener<Q> implements Callback<Caller> {
         private final ServerCall<Q, A> call;
         private final Metadata headers;
+        private final String token;
         private final int streamId;
 
         @GuardedBy("this")
@@ -86,10 +100,30 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         @GuardedBy("this")
         private ServerCall.@Nullable Listener<Q> delegate;
 
-        AuthenticatingListener(ServerCall<Q, A> call, Metadata headers) {
+        AuthenticatingListener(ServerCall<Q, A> call, Metadata headers, String token) {
             this.call = call;
+            this.token = token;
             this.headers = headers;
             this.streamId = ChunkedResponseSink.streamId(call);
+        }
+
+        /// As in etcd, the call waits until this member can check the token, unless it can be redirected.
+        void resolve() {
+            node.resolveToken(token, this);
+            var availability = node.availability();
+            if (availability.state() == Availability.State.SERVING || !isPending()) {
+                return;
+            }
+            if (authPolicy == AuthPolicy.LENIENT) {
+                onSuccess(new Caller.Unknown());
+            } else if (isUnary && Redirection.isRetried(headers)) {
+                var attempt = Redirection.attempt(call, headers, ByteString.EMPTY);
+                availability.holdRepeatable(attempt, () -> {}, () -> fail(Redirection.STATUS));
+            }
+        }
+
+        private synchronized boolean isPending() {
+            return delegate == null;
         }
 
         /// Returns the service's listener if the token has been verified, and otherwise this one.
@@ -101,19 +135,28 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         /// message before its listener exists, and a message's bytes are released once `onMessage` returns.
         @Override
         public synchronized void onSuccess(Caller caller) {
-            setDelegate(next.startCall(CallerContext.with(call, caller, streamId), headers));
+            if (isPending()) {
+                setDelegate(next.startCall(CallerContext.with(call, caller, streamId), headers));
+            }
         }
 
         @Override
         public void onError(Refusal error) {
             if (authPolicy == AuthPolicy.LENIENT) {
                 onSuccess(new Caller.Unknown());
+            } else if (error == Refusal.TIMED_OUT && isPending() && !call.isCancelled()) {
+                resolve();
+            } else {
+                fail((authPolicy.atRelease(node.release()) == AuthPolicy.RAW ? error.raw() : error).status());
+            }
+        }
+
+        private synchronized void fail(Status status) {
+            if (!isPending()) {
                 return;
             }
             if (!call.isCancelled()) {
-                call.close(
-                        (authPolicy.atRelease(node.release()) == AuthPolicy.RAW ? error.raw() : error).status(),
-                        new Metadata());
+                call.close(status, new Metadata());
             }
             setDelegate(new ServerCall.Listener<>() {});
         }

@@ -415,4 +415,20 @@ class AuthInClusterTest {
             assertThat(leader.get("key")).isNull();
         }
     }
+
+    @Test
+    void aMemberThatIsCutOffDoesNotCallANewTokenInvalid() throws Exception {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
+            enableAuth(cluster);
+            var follower = cluster.follower();
+            cluster.partition(follower);
+            var login = new RecordingCallback<AuthenticateResponse>();
+            nodeOf(cluster.leader()).authenticate(authenticateRequest("root", "pw"), login);
+            cluster.runUntilIdle();
+            var resolved = new RecordingCallback<Caller>();
+            nodeOf(follower).resolveToken(login.values.getFirst().getToken(), resolved);
+            cluster.advanceTime(9_000);
+            assertThat(resolved.refusals).containsExactly(Refusal.TIMED_OUT);
+        }
+    }
 }
