@@ -34,6 +34,11 @@ record CallInvoker(Transport transport, CallSettings settings) {
         return new CallInvoker(transport, settings.withEndpoint(endpoint));
     }
 
+    /// For a stream that is opened again when it fails. A member that cannot serve may then end it.
+    CallInvoker redirectable() {
+        return new CallInvoker(transport, settings.withMetadata("cetera-failover", "true"));
+    }
+
     CallInvoker requiringLeader() {
         return new CallInvoker(transport, settings.withMetadata("hasleader", "true"));
     }

@@ -126,7 +126,8 @@ final class KeepAliveManager {
         if (stream == null) {
             if (reopenAtNanos - now <= 0) {
                 streamRequestedNanos = now;
-                stream = calls.open(LeaseGrpc.getLeaseKeepAliveMethod(), failedStream, new ResponseListener());
+                stream = calls.redirectable()
+                        .open(LeaseGrpc.getLeaseKeepAliveMethod(), failedStream, new ResponseListener());
             }
         } else if (hasTimedOut(now)) {
             abandonStream(stream);

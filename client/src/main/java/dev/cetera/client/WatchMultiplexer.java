@@ -127,7 +127,7 @@ final class WatchMultiplexer {
         pendingCreates.add(watcher);
         if (stream == null) {
             if (!isBackingOff) {
-                stream = calls.open(WatchGrpc.getWatchMethod(), failedStream, new ResponseListener());
+                stream = calls.redirectable().open(WatchGrpc.getWatchMethod(), failedStream, new ResponseListener());
             }
         } else {
             sendNextRequest();
@@ -326,7 +326,7 @@ final class WatchMultiplexer {
     private void reopen() {
         isBackingOff = false;
         if (stream == null && !pendingCreates.isEmpty() && !closed) {
-            stream = calls.open(WatchGrpc.getWatchMethod(), failedStream, new ResponseListener());
+            stream = calls.redirectable().open(WatchGrpc.getWatchMethod(), failedStream, new ResponseListener());
         }
     }
 

@@ -13,17 +13,29 @@ import io.netty.handler.codec.http.HttpResponse;
 /// client sends no further requests. Sits directly after the codec. Confined to the event loop.
 public final class GracefulCloseHandler extends ChannelDuplexHandler {
     private static final Object CLOSE_WHEN_IDLE = new Object();
+    private static final Object CLOSE_AFTER_RESPONSE = new Object();
 
     private int inFlight;
     private boolean closing;
+    private boolean closesAfterResponse;
 
     /// Closes a connection as soon as it has no request in flight. May be called from any thread.
     public static void closeWhenIdle(Channel connection) {
         connection.pipeline().fireUserEventTriggered(CLOSE_WHEN_IDLE);
     }
 
+    /// Closes a connection after the next response that can announce it. An idle connection stays open, because
+    /// a request may be on its way. May be called from any thread.
+    public static void closeAfterNextResponse(Channel connection) {
+        connection.pipeline().fireUserEventTriggered(CLOSE_AFTER_RESPONSE);
+    }
+
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        if (event.equals(CLOSE_AFTER_RESPONSE)) {
+            closesAfterResponse = true;
+            return;
+        }
         if (!event.equals(CLOSE_WHEN_IDLE)) {
             ctx.fireUserEventTriggered(event);
             return;
@@ -49,6 +61,9 @@ public final class GracefulCloseHandler extends ChannelDuplexHandler {
 
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+        closing |= closesAfterResponse
+                && message instanceof HttpResponse response
+                && response.status().code() >= 200;
         boolean isLastResponse = closing && inFlight == 1 && !ResponseParts.isInterim(message);
         if (isLastResponse && message instanceof HttpResponse head) {
             head.headers().set("Connection", "close");

@@ -91,6 +91,7 @@ public final class MuxListener implements AutoCloseable {
     /// The HTTP/1.1 connections, which gRPC does not track or close.
     private final ChannelGroup httpConnections;
     private final ChannelGroup grpcConnections;
+    private final ReconnectRequests reconnectRequests;
 
     /// An address to bind, together with its configured text.
     public record Address(
@@ -145,6 +146,7 @@ public final class MuxListener implements AutoCloseable {
                 .toList();
         this.httpConnections = context.httpConnections();
         this.grpcConnections = context.grpcConnections();
+        this.reconnectRequests = new ReconnectRequests(grpcConnections, httpConnections);
         this.routerFuture = routerFuture;
         this.services = services;
     }
@@ -346,6 +348,11 @@ public final class MuxListener implements AutoCloseable {
                 .filter(InetSocketAddress.class::isInstance)
                 .map(InetSocketAddress.class::cast)
                 .toList();
+    }
+
+    /// Asks some more clients to connect again. Call it at each tick for as long as they should move.
+    public void requestReconnects() {
+        reconnectRequests.tick();
     }
 
     /// Aborts the current connections, and with them their streams, without waiting. Clients may connect again.

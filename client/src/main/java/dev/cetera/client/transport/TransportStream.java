@@ -198,6 +198,12 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
             finish(Failures.metadataFailed(e));
             return;
         }
+        // The monitor moves streams between endpoints itself, and an application's own token may have expired.
+        boolean hasOwnToken = token.isEmpty()
+                && (headers.keys().contains("token") || headers.keys().contains("authorization"));
+        if (transport.monitor().canFailOver(settings) || hasOwnToken) {
+            headers.discardAll(LeaderMonitor.FAILOVER);
+        }
         var options = target.options()
                 .withExecutor(transport.executor())
                 .withMaxInboundMessageSize(transport.config().maxReceiveBytes());
