@@ -10,6 +10,7 @@ import dev.cetera.lab.history.History;
 import dev.cetera.lab.workload.Profile;
 import dev.cetera.lab.workload.Scheduler;
 import dev.cetera.lab.workload.Workload;
+import dev.cetera.node.Assessment;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.RaftTransport;
@@ -27,6 +28,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// Simulates a cluster from one seed. Complete members serve clients under injected faults; then the faults stop, and
 /// the cluster must recover within a bounded time. Confined to one thread.
@@ -245,6 +247,7 @@ public final class ClusterSimulation {
         faultSchedule.stop();
         slowReaders.stop();
         releasePlan.finish(finalChecks);
+        finalChecks.await(this::describeUnreadyMember);
         // The quiescent scenarios take time too, so a run has either them or the calm phase.
         int finalPhase = random.nextInt(FAULT_FREE_PHASE_ONE_IN);
         finalChecks.runUntilQuiescent(finalPhase == 0 ? FAULT_FREE_PHASE : 0);
@@ -321,9 +324,20 @@ public final class ClusterSimulation {
                 "events",
                 "lock waits",
                 hosts.stream().mapToInt(host -> host.scheduler.lockWaits()).sum());
+        hosts.forEach(host -> host.events().forEach((event, count) -> counts.add("events", event, count)));
         releasePlan.count(counts);
         finalChecks.addCountsTo(counts);
         return counts.report(trace.hash());
+    }
+
+    /// Returns a member that still assesses itself as not ready, or null.
+    private @Nullable String describeUnreadyMember() {
+        return hosts.stream()
+                .filter(host -> host.isUp() && referenceLog.members().contains(host.memberId()))
+                .filter(host -> host.state().health().current().readiness() != Assessment.Verdict.PASS)
+                .map(host -> host + " is not ready: " + host.state().health().current())
+                .findFirst()
+                .orElse(null);
     }
 
     /// Collects the evidence of a failure.
@@ -400,7 +414,9 @@ public final class ClusterSimulation {
 
     /// Members differ in their gates, so that leaders meet checkpoints that they would not have proposed or stored.
     private String featureGates(String name) {
-        boolean lacksFailover = Math.floorMod(seed, MIXED_FAILOVER_ONE_IN) == 3 && name.hashCode() % 2 == 0;
+        boolean isMixed = Math.floorMod(seed, MIXED_FAILOVER_ONE_IN) == 3;
+        // The gate may change at a restart, as a member's program may.
+        boolean lacksFailover = isMixed && (name.hashCode() + eventQueue.now() / EventQueue.SECOND) % 2 == 0;
         return "FastFailover=" + !lacksFailover + ","
                 + LEASE_GATES.get(Math.floorMod(seed / Releases.ALL.size() + name.hashCode(), LEASE_GATES.size()));
     }

@@ -36,6 +36,8 @@ final class FaultSchedule {
         FAULT_IN_INDEX,
         PAUSE,
         STALLED_DISK,
+        STALLED_WAL,
+        STALLED_BACKEND,
         SLOW_DISK,
         /// The memory budget for large responses is exhausted.
         RESPONSE_MEMORY_EXHAUSTED,
@@ -301,6 +303,8 @@ final class FaultSchedule {
             }
             case PAUSE -> host.scheduler.pause(randomDuration(4_000));
             case STALLED_DISK -> host.scheduler.stallDisk(randomDuration(5_000));
+            case STALLED_WAL -> host.scheduler.stallWal(randomDuration(10_000));
+            case STALLED_BACKEND -> host.scheduler.stallBackend(randomDuration(10_000));
             case SLOW_DISK -> host.scheduler.slowDownDisk(randomDuration(10_000));
             case RESPONSE_MEMORY_EXHAUSTED -> host.faults.exhaustResponseMemory(randomDuration(4_000));
             case ISOLATE -> isolate(host);

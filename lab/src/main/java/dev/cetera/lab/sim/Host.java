@@ -27,8 +27,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -137,6 +139,8 @@ public final class Host implements SimChannel.Target {
     private boolean permanentlyStopped;
     private boolean published;
     private boolean supportsFailover;
+    private long startedAt;
+    private final Map<String, Integer> events = new TreeMap<>();
 
     private long memberId;
     private long clusterId;
@@ -229,6 +233,19 @@ public final class Host implements SimChannel.Target {
 
     public @Nullable Joiner joiner() {
         return joiner;
+    }
+
+    @Override
+    public void countEvent(String event) {
+        events.merge(event, 1, Integer::sum);
+    }
+
+    Map<String, Integer> events() {
+        return events;
+    }
+
+    long startedAt() {
+        return startedAt;
     }
 
     boolean supportsFailover() {
@@ -382,7 +399,11 @@ public final class Host implements SimChannel.Target {
         faults.afterStart();
         engine = opened;
         supportsFailover = opened.failover().isEnabled();
-        opened.failover().barrier().waitByRunning(() -> SimThread.atomically(() -> finishWalWrite(opened)));
+        startedAt = eventQueue.now();
+        opened.failover()
+                .barrier()
+                .waitByRunning(() -> (scheduler.isWalStalled() && SimThread.tryWait())
+                        || SimThread.atomically(() -> finishWalWrite(opened)));
         memberId = opened.state().memberId();
         clusterId = opened.state().clusterId();
         simServices = SimServices.of(opened, feed, simLimits, clock, scheduler.executors());
@@ -409,7 +430,7 @@ public final class Host implements SimChannel.Target {
         return true;
     }
 
-    /// Lets the WAL catch up with a commit that waits for it, which on one thread has to happen at once.
+    /// Lets the WAL catch up with a commit for which the simulation thread waits, which has to happen at once.
     private boolean finishWalWrite(Engine waiting) throws Exception {
         if (waiting != engine || failing) {
             throw new IOException(name + " has stopped: Input/output error");

@@ -1,5 +1,6 @@
 package dev.cetera.lab.sim;
 
+import dev.cetera.disk.DiskFullException;
 import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.lab.sim.Host.Stage;
@@ -29,7 +30,8 @@ public final class HostScheduler {
     /// The time until which deferred events wait, even if the pause was cut short.
     private long deferredUntil;
 
-    private long diskStalledUntil;
+    private long walStalledUntil;
+    private long backendStalledUntil;
     private long slowUntil;
     private long busyUntil;
 
@@ -40,6 +42,9 @@ public final class HostScheduler {
     private @Nullable String currentMethod;
     private @Nullable SimThread simThread;
     private int lockWaits;
+
+    /// The last thread that was started for a commit which waits for the WAL.
+    private @Nullable SimThread blockedCommit;
 
     HostScheduler(Host host, EventQueue eventQueue, Trace trace, Random random) {
         this.host = host;
@@ -78,8 +83,22 @@ public final class HostScheduler {
 
     /// Stalls WAL and backend writes for a while.
     void stallDisk(long nanos) {
-        trace.add(host.name, "has a stuck disk");
-        diskStalledUntil = eventQueue.now() + nanos;
+        stallWal(nanos);
+        stallBackend(nanos);
+    }
+
+    void stallWal(long nanos) {
+        trace.add(host.name, "has a stalled WAL");
+        walStalledUntil = eventQueue.now() + nanos;
+    }
+
+    void stallBackend(long nanos) {
+        trace.add(host.name, "has a stalled backend");
+        backendStalledUntil = eventQueue.now() + nanos;
+    }
+
+    boolean isWalStalled() {
+        return eventQueue.now() < walStalledUntil;
     }
 
     void slowDownDisk(long nanos) {
@@ -106,7 +125,8 @@ public final class HostScheduler {
     void heal() {
         crashInDefragmentation = 0;
         pausedUntil = Math.min(pausedUntil, eventQueue.now());
-        diskStalledUntil = Math.min(diskStalledUntil, eventQueue.now());
+        walStalledUntil = Math.min(walStalledUntil, eventQueue.now());
+        backendStalledUntil = Math.min(backendStalledUntil, eventQueue.now());
         slowUntil = Math.min(slowUntil, eventQueue.now());
         busyUntil = Math.min(busyUntil, eventQueue.now());
         slowCompactions = false;
@@ -242,7 +262,8 @@ public final class HostScheduler {
 
     private long stalledUntil(Stage stage) {
         return switch (stage) {
-            case WAL, BOLT, WAL_READ -> diskStalledUntil;
+            case WAL, WAL_READ -> walStalledUntil;
+            case BOLT -> backendStalledUntil;
             case APPLY -> busyUntil;
             case RAFT, WATCH -> 0;
         };
@@ -263,6 +284,8 @@ public final class HostScheduler {
         scheduledStages.remove(stage);
         if (eventQueue.now() < stalledUntil(stage)) {
             wake();
+        } else if (stage == Stage.BOLT && isCommitBlocked()) {
+            wake(stage);
         } else if (host.runBatch(stage)) {
             if (stage == Stage.WATCH) {
                 wake(stage);
@@ -271,6 +294,34 @@ public final class HostScheduler {
                 wake();
             }
         }
+    }
+
+    /// Returns whether the committer waits for a stalled WAL. Its commit then runs on a thread of its own, and holds
+    /// the backend's lock while the other loops continue.
+    private boolean isCommitBlocked() {
+        if (simThread != null && simThread == blockedCommit) {
+            return true;
+        }
+        var backend = host.engine().machine().backend();
+        if (!isWalStalled() || !host.engine().failover().barrier().isAhead(backend.consistentIndex())) {
+            return false;
+        }
+        if (simThread == null) {
+            host.countEvent("blocked commits");
+            var thread = new SimThread(() -> {
+                try {
+                    backend.commit();
+                } catch (IOException e) {
+                    if (!(e instanceof DiskFullException) || !backend.isWritable()) {
+                        throw new UncheckedIOException(e);
+                    }
+                }
+            });
+            simThread = thread;
+            blockedCommit = thread;
+            new Executors(host.incarnation()).stepLater(thread);
+        }
+        return true;
     }
 
     /// A member's executors for long-running work.

@@ -38,6 +38,9 @@ public final class Network {
     /// URLs, and they contact the others.
     private static final long MOVE_GRACE_PERIOD = 10 * EventQueue.SECOND;
 
+    /// The time after a start in which peers may still have the announcement of the previous process.
+    private static final long ANNOUNCEMENT_DELAY = 2 * EventQueue.SECOND;
+
     /// The route from one host to another.
     private static final class Route {
         boolean cut;
@@ -240,6 +243,9 @@ public final class Network {
         private final int incarnation;
         private final Map<Long, Host> remotes = new TreeMap<>();
 
+        /// Whether each peer has announced failover. After a restart of the peer, that is stale for a while.
+        private final Map<Long, Boolean> announcements = new TreeMap<>();
+
         /// The peer URLs that the sender has registered. They are resolved for each message.
         private Map<Long, String> peerUrls = new TreeMap<>();
 
@@ -316,6 +322,9 @@ public final class Network {
 
         private void send(Message message) {
             var to = find(message.to());
+            ReferenceLog.check(
+                    !message.isExtension() || supportsFailover(message.to()),
+                    () -> to + " receives an extension that it has not announced");
             var name = to == null ? "nobody" : to.name;
             if (isPlainHeartbeat(message)) {
                 trace.addToHash(sender.name, "->", name, MessageFormatter.of(message));
@@ -370,9 +379,10 @@ public final class Network {
             }
             to.schedule(targetIncarnation, 0, () -> {
                 var receiver = to.engine();
-                ReferenceLog.check(
-                        !message.isExtension() || to.supportsFailover(),
-                        () -> to + " receives an extension that it has not announced");
+                if (message.isExtension() && !to.supportsFailover()) {
+                    to.countEvent("stale announcements");
+                    return; // the real transport posts it to a path that this program does not serve
+                }
                 if (receiver.state().membership().isRemoved(message.from())) {
                     reportRemoved();
                     return;
@@ -451,7 +461,13 @@ public final class Network {
         @Override
         public boolean supportsFailover(long member) {
             var to = find(member);
-            return to != null && to.supportsFailover();
+            if (to == null) {
+                return false;
+            }
+            if (!announcements.containsKey(member) || eventQueue.now() - to.startedAt() > ANNOUNCEMENT_DELAY) {
+                announcements.put(member, to.supportsFailover());
+            }
+            return announcements.getOrDefault(member, false);
         }
 
         // Snapshots

@@ -1,5 +1,6 @@
 package dev.cetera.lab.sim;
 
+import dev.cetera.api.Refusal;
 import dev.cetera.rpc.MetadataKeys;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -77,7 +78,8 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     @Override
     public void start(Listener<A> responseListener, Metadata headers) {
         listener = responseListener;
-        if (method.getType() == MethodDescriptor.MethodType.UNARY
+        // The probes of a stream that requires a leader expect etcd's error.
+        if ((method.getType() == MethodDescriptor.MethodType.UNARY || !headers.containsKey(MetadataKeys.HAS_LEADER))
                 && channel.random().nextBoolean()) {
             headers.put(MetadataKeys.FAILOVER, "true");
         }
@@ -300,6 +302,10 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     }
 
     void sendClose(Status status, Metadata trailers) {
+        if (method.getType() == MethodDescriptor.MethodType.BIDI_STREAMING
+                && text(status).equals(Refusal.REDIRECTED)) {
+            channel.target().countEvent("redirected " + methodName());
+        }
         sendToClient(new Part.Close(status, trailers));
     }
 

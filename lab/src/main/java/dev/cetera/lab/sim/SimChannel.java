@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 final class SimChannel extends Channel {
     /// The server end of the channel.
     interface Target {
+        /// Counts an event for the report.
+        default void countEvent(String event) {}
+
         /// Returns the member's services, or null if no member is serving clients.
         @Nullable
         HandlerRegistry services();

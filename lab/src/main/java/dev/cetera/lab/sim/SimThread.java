@@ -39,6 +39,7 @@ public final class SimThread {
     private volatile boolean workerRunning;
 
     private volatile boolean finished;
+    private volatile boolean isFinishing;
     private volatile @Nullable Throwable failure;
     private boolean started;
 
@@ -73,6 +74,16 @@ public final class SimThread {
         if (Thread.currentThread() instanceof Worker worker && !worker.simThread.isAtomic) {
             worker.simThread.pause();
         }
+    }
+
+    /// Ends a worker's turn while it waits for something else. Returns false if the simulation thread cannot go on
+    /// without the caller.
+    static boolean tryWait() {
+        if (!(Thread.currentThread() instanceof Worker worker) || worker.simThread.isFinishing) {
+            return false;
+        }
+        worker.simThread.pause();
+        return !worker.simThread.runningUnscheduled;
     }
 
     /// Runs a step without yielding, as the simulation thread would.
@@ -157,6 +168,7 @@ public final class SimThread {
 
     /// Runs the work to completion, which is quick once its disk is powered off.
     void finish() {
+        isFinishing = true;
         while (started && !finished) {
             resumeWorker();
         }

@@ -144,6 +144,7 @@ final class WatchAuthProbes {
     private final class IdleWatcher extends ClientCall.Listener<WatchResponse> {
         private final Host host;
         private boolean notified;
+        private boolean redirected;
 
         IdleWatcher(Host host) {
             this.host = host;
@@ -160,13 +161,18 @@ final class WatchAuthProbes {
             eventQueue.schedule(
                     progressNanos + PROGRESS_SLACK,
                     () -> ReferenceLog.check(
-                            notified || channel.brokenCalls() != brokenCallsAtStart,
+                            notified || redirected || channel.brokenCalls() != brokenCallsAtStart,
                             () -> host + " sends no progress notification to an idle watcher"));
         }
 
         @Override
         public void onMessage(WatchResponse response) {
             notified |= !response.getCreated() || response.getCanceled();
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            redirected = Refusal.REDIRECTED.equals(status.getDescription());
         }
     }
 

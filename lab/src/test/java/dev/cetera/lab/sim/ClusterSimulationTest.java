@@ -46,6 +46,10 @@ class ClusterSimulationTest {
         for (var event : List.of(
                 "elections",
                 "early applies",
+                "blocked commits",
+                "stale announcements",
+                "redirected Watch",
+                "redirected LeaseKeepAlive",
                 "snapshots",
                 "members changed",
                 "leases ended",
