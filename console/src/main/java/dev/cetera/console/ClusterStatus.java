@@ -1,6 +1,7 @@
 package dev.cetera.console;
 
 import java.util.List;
+
 /// The cluster as one of its Cetera members sees it.
 ///
 /// @param failureTolerance how many more voters can fail before the quorum is lost

@@ -3,8 +3,6 @@ package dev.cetera.listener;
 import dev.cetera.http.GracefulCloseHandler;
 import dev.cetera.net.TlsState;
 import io.netty.channel.Channel;
-/// Asks clients to connect again, so that a load balancer can give them another member. No call is ended: HTTP/2 gets
-/// a graceful GOAWAY, and HTTP/1.1 `Connection: close` with its next response. Confined to the thread of the clock.
 import io.netty.channel.ChannelId;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.util.AttributeKey;
@@ -16,6 +14,8 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
+/// Asks clients to connect again, so that a load balancer can give them another member. No call is ended: HTTP/2 gets
+/// a graceful GOAWAY, and HTTP/1.1 `Connection: close` with its next response. Confined to the thread of the clock.
 final class ReconnectRequests {
     /// A client comes back until its balancer has dropped this member, so the request is repeated.
     private static final long ROUND_NANOS = 1_000_000_000;

@@ -1,6 +1,7 @@
 package dev.cetera.node;
 
 import java.util.List;
+
 /// A member's view of its own health and that of its peers, at one tick. Immutable.
 ///
 /// @param liveness whether its backend completes its commits, without which etcd fails its liveness probes

@@ -5,13 +5,13 @@ import dev.cetera.node.Assessment.Verdict;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-/// Publishes a member's latest [Assessment], and holds the probes that wait for its disk.
-///
-/// Guarded by its own lock; callbacks run outside it.
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
+/// Publishes a member's latest [Assessment], and holds the probes that wait for its disk.
+///
+/// Guarded by its own lock; callbacks run outside it.
 public final class MemberHealth {
     private static final int MAX_WAITERS = 65_536;
 

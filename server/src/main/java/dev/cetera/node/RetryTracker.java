@@ -2,6 +2,7 @@ package dev.cetera.node;
 
 import java.util.LinkedHashMap;
 import java.util.function.LongUnaryOperator;
+
 /// Recognizes the attempts of one call, which carry no counter: they have the same request and the same deadline.
 /// Without a deadline, they must follow each other closely. A wrong match only makes a call wait as it does with etcd.
 ///

@@ -13,11 +13,11 @@ import dev.cetera.rpc.MethodTraits.Trait;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
-/// Decides which calls a member that cannot serve refuses, so that their clients try another member. Stateless.
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
+/// Decides which calls a member that cannot serve refuses, so that their clients try another member. Stateless.
 public final class Redirection {
     public static final Status STATUS = Status.UNAVAILABLE.withDescription(Refusal.REDIRECTED);
 

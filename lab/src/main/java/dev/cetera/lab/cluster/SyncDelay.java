@@ -1,13 +1,13 @@
 package dev.cetera.lab.cluster;
 
 import java.io.IOException;
-/// Delays a member's syncs with `strace`, until it is closed. The exit of a killed member waits for that too.
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
+/// Delays a member's syncs with `strace`, until it is closed. The exit of a killed member waits for that too.
 public final class SyncDelay implements AutoCloseable {
     /// A delay that outlasts every test.
     public static final Duration HANG = Duration.ofMinutes(10);

@@ -22,7 +22,6 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-/// Every probe in every state of the table in docs/monitoring.md. Cetera and etcd 3.7 must give the same results.
 import java.net.http.HttpTimeoutException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -37,6 +36,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+/// Every probe in every state of the table in docs/monitoring.md. Cetera and etcd 3.7 must give the same results.
 @Tag("interop")
 class ProbesInteropTest {
     private static final String WAL = "member/wal/0000000000000000-0000000000000000.wal";

@@ -4,11 +4,11 @@ import dev.cetera.api.Refusal;
 import dev.cetera.node.Assessment;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
-/// The reads behind etcd's HTTP probes. In etcd they wait for the disk. Here a read may be served from memory while
-/// the disk hangs, so they also consult the member's [Assessment]. Stateless.
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
+/// The reads behind etcd's HTTP probes. In etcd they wait for the disk. Here a read may be served from memory while
+/// the disk hangs, so they also consult the member's [Assessment]. Stateless.
 final class ProbeReads {
     private ProbeReads() {}
 

@@ -5,10 +5,10 @@ import dev.cetera.logs.Log;
 import dev.cetera.metrics.Counter;
 import dev.cetera.raft.Raft;
 import dev.cetera.raft.Role;
-/// Moves the leadership to a voter with a faster disk or more links. With failover turned off, it acts only on a
-/// backend that blocks writes, which would otherwise stop the whole cluster. Confined to the "raft" loop.
 import java.util.function.Predicate;
 
+/// Moves the leadership to a voter with a faster disk or more links. With failover turned off, it acts only on a
+/// backend that blocks writes, which would otherwise stop the whole cluster. Confined to the "raft" loop.
 final class HandoverPolicy {
     private static final Log LOG = Log.of("failover");
 

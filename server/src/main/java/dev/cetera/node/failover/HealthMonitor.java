@@ -10,16 +10,16 @@ import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.Raft;
 import dev.cetera.raft.Role;
-/// Judges a member's health from its links, its disks and raft's progress. No other class does: they read the
-/// [Assessment]. It also runs with failover turned off, and then has no reports of peers.
-///
-/// Confined to the "raft" loop, except [#onLeaderCommit].
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 
+/// Judges a member's health from its links, its disks and raft's progress. No other class does: they read the
+/// [Assessment]. It also runs with failover turned off, and then has no reports of peers.
+///
+/// Confined to the "raft" loop, except [#onLeaderCommit].
 final class HealthMonitor {
     final PeerLinks links;
     final DiskMonitor wal;

@@ -3,11 +3,11 @@ package dev.cetera.node.failover;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.Raft;
 import java.util.Comparator;
-/// Ranks the voters as the next leader: by their fitness, then by whether they have the committed entries, and then as
-/// etcd does, by how long they have been connected. Confined to the "raft" loop.
 import java.util.List;
 import java.util.stream.Stream;
 
+/// Ranks the voters as the next leader: by their fitness, then by whether they have the committed entries, and then as
+/// etcd does, by how long they have been connected. Confined to the "raft" loop.
 final class Successors {
     /// The ticks within which a healthy follower responds.
     private static final int PROMPT_TICKS = 2;

@@ -1,6 +1,8 @@
 package dev.cetera.node.failover;
 
 import dev.cetera.node.spi.MemberConfig;
+import java.util.concurrent.TimeUnit;
+
 /// The durations by which faults are judged, in ticks. Immutable.
 ///
 /// @param report the interval between health reports
@@ -13,8 +15,6 @@ import dev.cetera.node.spi.MemberConfig;
 /// @param handoverPause the time after a handover in which a member starts no other
 /// @param hung the request timeout, after which an overdue operation counts as hung; etcd's probes then fail too
 /// @param dead the time after which a hung backend fails liveness probes; it exceeds their usual timeouts
-import java.util.concurrent.TimeUnit;
-
 record Thresholds(
         int report,
         int linkTimeout,

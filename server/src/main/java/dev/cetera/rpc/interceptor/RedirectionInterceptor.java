@@ -3,12 +3,12 @@ package dev.cetera.rpc.interceptor;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.Redirection;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
-/// Applies [Redirection] to generated services, which start a unary method when the client half-closes. Thread-safe.
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 
+/// Applies [Redirection] to generated services, which start a unary method when the client half-closes. Thread-safe.
 public final class RedirectionInterceptor implements ServerInterceptor {
     private final Node node;
 

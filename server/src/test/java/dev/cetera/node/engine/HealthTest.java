@@ -38,10 +38,6 @@ class HealthTest {
                 "feature-gates",
                 "FastFailover=" + hasFailover);
         cluster.announcesFailover = hasFailover;
-        findRoles();
-    }
-
-    private void findRoles() throws Exception {
         cluster.advanceTime(6000);
         leader = cluster.leader();
         followers = cluster.members.values().stream()
@@ -153,7 +149,7 @@ class HealthTest {
         leader.start();
         cluster.awaitReady();
         cluster.leader().engine().consensus().transferLeader(leader.id(), new RecordingCallback<>());
-        findRoles();
+        cluster.advanceTime(6000);
         leader.stalledStages.add(Stage.BOLT);
         leader.put("large", "x".repeat(11_000));
         cluster.runUntilIdle();
