@@ -81,6 +81,7 @@ s3:
   # Further variables, as in a container.
   extraEnv: []
 
+# An upgrade cannot change these by itself; see "Change the volumes" in docs/install.md.
 persistence:
   size: 8Gi
   # The cluster's default class if empty.
@@ -123,6 +124,7 @@ grafanaDashboard:
   labels:
     grafana_dashboard: "1"
 
+# On OpenShift, which assigns the IDs, set runAsUser, runAsGroup and fsGroup to null.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532

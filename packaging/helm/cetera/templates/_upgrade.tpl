@@ -22,6 +22,9 @@ number of pods but not the membership.
 
 {{- define "cetera.checkUpgrade" -}}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "cetera.name" .) -}}
+{{- range dig "spec" "volumeClaimTemplates" (list) $live -}}
+{{- if eq .metadata.name "data" }}{{ include "cetera.checkClaim" (list $ .spec) }}{{ end -}}
+{{- end -}}
 {{- $annotations := dig "metadata" "annotations" (dict) $live -}}
 {{- with get $annotations "cetera.dev/members" -}}
 {{- include "cetera.checkPeerUrls" (list $ .) -}}
@@ -34,6 +37,31 @@ number of pods but not the membership.
 {{- include "cetera.checkRestart" $ -}}
 {{- end -}}
 {{- end -}}
+{{- end -}}
+
+{{/*
+Refuses a change of the claim template, the only immutable part of the StatefulSet that values determine. The API server
+would reject it only after the hooks have removed members. Takes the root context and the live claim's spec.
+*/}}
+{{- define "cetera.checkClaim" -}}
+{{- $wanted := (index . 0).Values.persistence -}}
+{{- $size := (index . 1).resources.requests.storage -}}
+{{- $class := (index . 1).storageClassName | default "" -}}
+{{- $remedy := "Keep that value, or see 'Change the volumes' in docs/install.md" -}}
+{{- if ne (include "cetera.bytes" $size) (include "cetera.bytes" $wanted.size) -}}
+{{- fail (printf "persistence.size is %v, but the StatefulSet has %v, which Kubernetes cannot change. %s" $wanted.size $size $remedy) -}}
+{{- end -}}
+{{- $wantedClass := $wanted.storageClassName | default "" | toString -}}
+{{- if ne $class $wantedClass -}}
+{{- fail (printf "persistence.storageClassName is %q, but the StatefulSet has %q, which Kubernetes cannot change. %s" $wantedClass $class $remedy) -}}
+{{- end -}}
+{{- end -}}
+
+{{/* A quantity in bytes. The API server rewrites quantities, such as 1.5Gi to 1536Mi. */}}
+{{- define "cetera.bytes" -}}
+{{- $units := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 "Ei" 0x1p60 -}}
+{{- $unit := regexFind "[A-Za-z]*$" (toString .) -}}
+{{- mulf (toString . | trimSuffix $unit) (get $units $unit) | printf "%.0f" -}}
 {{- end -}}
 
 {{/*

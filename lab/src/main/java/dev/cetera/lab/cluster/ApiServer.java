@@ -94,6 +94,12 @@ public final class ApiServer implements AutoCloseable {
         return http.send(request.build(), BodyHandlers.discarding()).statusCode();
     }
 
+    /// Returns the HTTP status.
+    public int delete(String path) throws IOException, InterruptedException {
+        return http.send(request(path).DELETE().build(), BodyHandlers.discarding())
+                .statusCode();
+    }
+
     /// Returns a configuration for clients such as Helm.
     public String kubeconfig() {
         return """

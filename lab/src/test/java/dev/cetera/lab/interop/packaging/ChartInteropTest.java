@@ -72,6 +72,14 @@ class ChartInteropTest {
     }
 
     @Test
+    void valuesForOpenShiftLeaveNoFixedIds() throws Exception {
+        var rendered = helm(
+                "template CHART " + OPTIONS + ",tls.clusterCa.secretName=ca"
+                        + ",podSecurityContext.runAsUser=null,podSecurityContext.runAsGroup=null,podSecurityContext.fsGroup=null");
+        assertThat(rendered.result()).contains("runAsNonRoot: true").doesNotContain("65532", "runAsUser", "fsGroup:");
+    }
+
+    @Test
     void chartInstallsAndPeerUrlChangesNeedConfirmation() throws Exception {
         var api = apiServer();
         var definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
@@ -95,7 +103,14 @@ class ChartInteropTest {
                 .doesNotContain("plain-cetera");
 
         var upgrade = "upgrade --namespace=strict plain CHART --set=";
-        assertThat(helm(upgrade + "image.tag=next").result()).contains("REVISION: 2");
+        for (var change : List.of("persistence.size=16Gi", "persistence.storageClassName=fast")) {
+            var refused = helm(upgrade + change + ",replicaCount=1 --timeout=5s");
+            assertThat(refused.exitCode()).isOne();
+            assertThat(refused.log()).contains(change.split("=", 2)[0], "which Kubernetes cannot change");
+        }
+        assertThat(api.get("/apis/batch/v1/namespaces/strict/jobs")).doesNotContain("plain-cetera-leave");
+        assertThat(helm(upgrade + "image.tag=next,persistence.size=8192Mi").result())
+                .contains("REVISION: 2");
 
         var existing = "upgrade --namespace=strict plain CHART --reuse-values --set=initialClusterState=existing,";
         assertThat(confirmationFor(existing + "tls.peer.secretName=peer")).isNotEmpty();
@@ -107,6 +122,14 @@ class ChartInteropTest {
         assertThat(confirmed)
                 .as("the kept confirmation")
                 .doesNotContain(confirmationFor(existing + "clusterDomain=third.local"));
+
+        // The manual's procedure. Without controllers, there are no pods to orphan, and no job runs.
+        var statefulSet = "/apis/apps/v1/namespaces/strict/statefulsets/plain-cetera";
+        assertThat(api.delete(statefulSet)).isEqualTo(200);
+        assertThat(helm(existing + "persistence.size=16.5Gi --no-hooks").result())
+                .contains("REVISION: 4");
+        assertThat(api.get(statefulSet)).contains("16896Mi");
+        assertThat(helm(existing + "image.tag=last").result()).contains("REVISION: 5");
     }
 
     /// Runs an upgrade that must be refused, and returns the setting that the refusal asks for.
