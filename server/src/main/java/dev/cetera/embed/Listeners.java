@@ -302,6 +302,12 @@ public final class Listeners {
         return seenCertificates;
     }
 
+    void storeCaHistory() {
+        if (memberCertificates != null) {
+            memberCertificates.storeHistory();
+        }
+    }
+
     RecoveryFiles.Settings recoverySettings() throws IOException {
         var tls = TlsSettings.outgoingTls(config, TlsSide.PEER, peerTlsConfig);
         return new RecoveryFiles.Settings(

@@ -148,6 +148,7 @@ final class MemberServer {
         watcher.start();
         var recoverySettings = listeners.recoverySettings();
         var _ = running.ready().thenRun(() -> watcher.store(recoverySettings));
+        var _ = running.ready().thenRun(listeners::storeCaHistory);
         // Disconnect clients, because open watches would keep reporting the diverged revisions.
         var _ = running.diverged().thenRun(clients::disconnect);
         var _ = running.ready()

@@ -8,43 +8,62 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// Remembers the cluster CAs that a member has seen dropped, so that a stale file cannot bring them back. Not
-/// thread-safe.
+/// Remembers how far the rotations of the cluster CAs have got, so that a stale file cannot bring back a dropped CA.
+///
+/// A CA is *established* once a file has it without its predecessor. That predecessor has then been dropped, whether
+/// the member sees the file with both CAs earlier or later. Thread-safe.
 final class CaHistory {
     private static final Log LOG = Log.of("pkg/transport");
+    private static final String ESTABLISHED = " established";
+    private static final String SUCCEEDS = " succeeds ";
 
-    /// One ID per line.
     private final Path droppedFile;
 
-    private final Set<String> dropped = new HashSet<>();
+    /// The lines of the file: `ID` for a dropped CA, `ID established`, and `ID succeeds ID`.
+    private final Set<String> facts = new TreeSet<>();
+
+    private int storedCount;
     private @Nullable ClusterCa current;
 
     CaHistory(Path droppedFile) throws TlsException {
         this.droppedFile = droppedFile;
         try {
             if (Files.exists(droppedFile)) {
-                dropped.addAll(Files.readAllLines(droppedFile, StandardCharsets.ISO_8859_1));
+                facts.addAll(Files.readAllLines(droppedFile, StandardCharsets.ISO_8859_1));
             }
         } catch (IOException e) {
             throw new TlsException("cannot read " + droppedFile + " (" + e + ")", e);
         }
+        storedCount = facts.size();
     }
 
     /// Records the new contents of a CA file, and logs how they differ.
     ///
     /// @throws TlsException if they contain a dropped CA
-    void advance(Path file, ClusterCa next) throws TlsException {
+    synchronized void advance(Path file, ClusterCa next) throws TlsException {
+        if (next.isRotating() && facts.contains(next.activeId() + ESTABLISHED)) {
+            // A refused file must not invalidate the one in use.
+            if (current == null || !ids(current).contains(next.retiringId())) {
+                facts.add(next.retiringId());
+                store();
+            }
+            throw outdated(file, next.retiringId());
+        }
         for (var id : ids(next)) {
-            if (dropped.contains(id)) {
-                throw new TlsException(file + " is outdated: it brings back the dropped CA " + id
-                        + ". Copy the current file; to trust that CA again, delete " + droppedFile + " and restart");
+            if (facts.contains(id)) {
+                throw outdated(file, id);
             }
         }
+        if (next.isRotating()) {
+            facts.add(next.activeId() + SUCCEEDS + next.retiringId());
+        }
+        establish(ids(next).getLast());
+        store();
         var previous = current;
         current = next;
         if (previous == null || ids(previous).equals(ids(next))) {
@@ -58,17 +77,32 @@ final class CaHistory {
             return;
         }
         LOG.info(change);
-        if (previous.isRotating() && !ids(next).contains(previous.retiringId())) {
-            drop(previous.retiringId());
-        }
     }
 
-    private void drop(String id) {
-        dropped.add(id);
+    private void establish(String id) {
+        facts.add(id + ESTABLISHED);
+        var prefix = id + SUCCEEDS;
+        facts.addAll(facts.stream()
+                .filter(fact -> fact.startsWith(prefix))
+                .map(fact -> fact.substring(prefix.length()))
+                .toList());
+    }
+
+    private TlsException outdated(Path file, String droppedId) {
+        return new TlsException(file + " is outdated: it brings back the dropped CA " + droppedId
+                + ". Copy the current file; to trust that CA again, delete " + droppedFile + " and restart");
+    }
+
+    /// Writes the file if there are new facts, unless the member has yet to create its directory.
+    synchronized void store() {
+        if (facts.size() == storedCount || !Files.isDirectory(droppedFile.resolveSibling("."))) {
+            return;
+        }
         try {
-            PrivateFiles.replace(droppedFile, String.join("\n", dropped) + "\n");
+            PrivateFiles.replace(droppedFile, String.join("\n", facts) + "\n");
+            storedCount = facts.size();
         } catch (IOException e) {
-            LOG.warning("a restart will forget that CA " + id + " was dropped (" + e + ")");
+            LOG.warning("a restart may forget which CAs were dropped (" + e + ")");
         }
     }
 

@@ -30,6 +30,7 @@ public final class MemberCertificates {
     private final List<String> hosts;
     private final Duration lifetime;
     private final InstantSource clock;
+    private final CaHistory history;
     private final ReloadingFiles<ClusterCa> caFile;
 
     @GuardedBy("this")
@@ -43,7 +44,7 @@ public final class MemberCertificates {
 
     /// Loads the file.
     ///
-    /// @param droppedFile stores the IDs of the CAs that were dropped
+    /// @param droppedFile stores which CAs were dropped
     /// @param hosts the hosts that the certificates are valid for, in addition to loopback
     public MemberCertificates(
             Path file, Path droppedFile, String name, List<String> hosts, Duration lifetime, InstantSource clock)
@@ -53,7 +54,7 @@ public final class MemberCertificates {
         this.hosts = List.copyOf(hosts);
         this.lifetime = lifetime;
         this.clock = clock;
-        var history = new CaHistory(droppedFile);
+        history = new CaHistory(droppedFile);
         caFile = PemFiles.reloading(List.of(file.toString()), () -> {
             var ca = load(file, clock.instant());
             history.advance(file, ca);
@@ -77,6 +78,11 @@ public final class MemberCertificates {
     /// Returns the CAs in use, after reloading the file if it has changed.
     public ClusterCa ca() {
         return caFile.now();
+    }
+
+    /// Stores what was loaded before the member's directory existed.
+    public void storeHistory() {
+        history.store();
     }
 
     /// Returns why the last reload failed, or an empty string.
