@@ -15,6 +15,7 @@ import dev.cetera.net.BindFailure;
 import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.EventLoops;
 import dev.cetera.node.Node;
+import dev.cetera.node.RemovedException;
 import dev.cetera.node.StartException;
 import dev.cetera.node.bootstrap.FirstStart;
 import dev.cetera.rpc.RpcLimits;
@@ -30,6 +31,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -225,7 +227,8 @@ final class MemberServer {
     /// closing is safe.
     private void undoRejectedStart(Throwable cause) {
         var start = firstStart;
-        if (start != null && cause instanceof StartException) {
+        boolean isRemovedBeforeServing = cause instanceof RemovedException && serving.state() != Future.State.SUCCESS;
+        if (start != null && (cause instanceof StartException || isRemovedBeforeServing)) {
             // Wait for the future to fail, so that `close` does not fail it with a different cause.
             var _ = serving.exceptionally(_ -> null).join();
             close(true);
