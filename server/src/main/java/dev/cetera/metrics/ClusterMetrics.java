@@ -12,6 +12,8 @@ public final class ClusterMetrics {
     /// An active alarm.
     public record Alarm(long member, String type) {}
 
+    public final Gauge splitPeers;
+
     private final Registry registry;
     private final Map<Long, Counter> disconnects = new ConcurrentHashMap<>();
     private final Map<String, Counter> autopilotActions = new ConcurrentHashMap<>();
@@ -19,6 +21,8 @@ public final class ClusterMetrics {
 
     ClusterMetrics(Registry registry) {
         this.registry = registry;
+        splitPeers = registry.gauge(
+                "cetera_split_peers", "Peers that have removed this member, although a quorum lists it.");
     }
 
     /// Registers the gauges, which are read at each scrape.
