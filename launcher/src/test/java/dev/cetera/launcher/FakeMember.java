@@ -140,6 +140,6 @@ final class FakeMember implements NodeFactory, NodeFactory.RunningMember {
         }
 
         @Override
-        public void removed() {}
+        public void removed(long peer) {}
     }
 }

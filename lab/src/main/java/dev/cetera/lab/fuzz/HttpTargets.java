@@ -230,6 +230,6 @@ final class HttpTargets {
         }
 
         @Override
-        public void removed() {}
+        public void removed(long peer) {}
     }
 }

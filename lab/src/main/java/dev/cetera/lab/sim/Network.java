@@ -384,7 +384,7 @@ public final class Network {
                     return; // the real transport posts it to a path that this program does not serve
                 }
                 if (receiver.state().membership().isRemoved(message.from())) {
-                    reportRemoved();
+                    reportRemoved(message.to());
                     return;
                 }
                 // A connecting peer announces its URLs, so that a member without a log can reply.
@@ -401,8 +401,8 @@ public final class Network {
             report(delayMillis * EventQueue.MILLISECOND, receiver -> receiver.unreachable(member));
         }
 
-        private void reportRemoved() {
-            report(EventQueue.MILLISECOND, RaftReceiver::removed);
+        private void reportRemoved(long peer) {
+            report(EventQueue.MILLISECOND, receiver -> receiver.removed(peer));
         }
 
         private void report(long delayNanos, java.util.function.Consumer<RaftReceiver> report) {

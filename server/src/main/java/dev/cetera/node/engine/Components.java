@@ -69,6 +69,7 @@ final class Components {
     final SortMemory sortMemory;
     final BackgroundTasks tasks;
     final RemovalHandler removalHandler;
+    final RemovalNotices removalNotices;
     final RaftLoop raftLoop;
     final Failover failover;
     final WalWriter walWriter;
@@ -210,6 +211,7 @@ final class Components {
                 environment);
         var successorCheck = new SuccessorCheck(config, memberId, result.clusterId(), environment, shutdown::fail);
         removalHandler = new RemovalHandler(() -> successorCheck.onRemoved(members.current()));
+        removalNotices = new RemovalNotices(state, consensus, metrics.cluster.splitPeers, removalHandler::stopNow);
 
         failover = new Failover(
                 memberId,

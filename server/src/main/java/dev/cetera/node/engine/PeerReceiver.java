@@ -48,6 +48,9 @@ final class PeerReceiver implements RaftReceiver {
         if (message instanceof Message.Append append) {
             components.failover.onLeaderCommit(append.commit());
         }
+        if (message instanceof Message.VoteReply && components.removalNotices.isInDoubt()) {
+            return true; // ignored on purpose, which the transport must not report as an overload
+        }
         // A snapshot is accepted only together with its database.
         if (shutdown.isStopping() || message instanceof InstallSnapshot || !components.inboundFilter.admit(message)) {
             return false;
@@ -131,7 +134,7 @@ final class PeerReceiver implements RaftReceiver {
     }
 
     @Override
-    public void removed() {
-        components.removalHandler.stopNow();
+    public void removed(long peer) {
+        components.removalNotices.add(peer);
     }
 }

@@ -50,6 +50,7 @@ public final class Timers {
         } else if (tickMissed.compareAndSet(false, true)) {
             RaftLogger.tickMissed();
         }
+        components.removalNotices.tick();
         components.removalHandler.check(now, state.status().role() == Role.LEADER);
         components.tasks.tick(now);
         state.health().tick();

@@ -75,8 +75,8 @@ public interface RaftReceiver {
         record Stale() implements Resumption {}
     }
 
-    /// Stops this member because another member reports that it was permanently removed.
-    void removed();
+    /// Reports that a peer considers this member permanently removed. The member stops unless a quorum refutes that.
+    void removed(long peer);
 
     /// The destination of one incoming database snapshot. Confined to one thread at a time.
     interface SnapshotSink extends Closeable {

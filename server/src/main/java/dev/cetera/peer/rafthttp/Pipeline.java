@@ -138,7 +138,7 @@ final class Pipeline {
         peerContext.metrics().peers.sendFailed(peerId);
         peerContext.raftReceiver().unreachable(peerId);
         if (reason.equals(PostResponse.MEMBER_REMOVED)) {
-            peerContext.raftReceiver().removed();
+            peerContext.raftReceiver().removed(peerId);
         }
     }
 

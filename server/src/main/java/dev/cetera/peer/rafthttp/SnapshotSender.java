@@ -98,7 +98,7 @@ final class SnapshotSender {
                 .warning("database snapshot [index: " + index + ", to: " + idText() + "] failed to be sent out ("
                         + failure + ")");
         if (failure.equals(PostResponse.MEMBER_REMOVED)) {
-            peerContext.raftReceiver().removed();
+            peerContext.raftReceiver().removed(peerId);
         }
         if (url != null) {
             picker.unreachable(url);

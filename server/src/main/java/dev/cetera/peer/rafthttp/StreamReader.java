@@ -284,7 +284,7 @@ final class StreamReader {
             switch (statusCode) {
                 case 410 -> {
                     dialFailed(PostResponse.MEMBER_REMOVED);
-                    peerContext.raftReceiver().removed();
+                    peerContext.raftReceiver().removed(peerId);
                 }
                 case 404 ->
                     dialFailed("peer " + idText() + " failed to find local node "

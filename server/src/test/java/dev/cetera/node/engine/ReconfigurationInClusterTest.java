@@ -96,8 +96,12 @@ class ReconfigurationInClusterTest {
     void removedMemberStopsOnPeerNoticeAndAgainAfterRestart() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var removedMember = cluster.follower();
-            removedMember.engine().receiver().removed();
-            removedMember.engine().receiver().removed();
+            for (var peer : cluster.members.values()) {
+                if (peer != removedMember) {
+                    removedMember.engine().receiver().removed(peer.id());
+                    removedMember.engine().receiver().removed(peer.id());
+                }
+            }
             assertThat(removedMember.removalCount).isEqualTo(1);
 
             remove(cluster.leader(), removedMember.id());

@@ -171,7 +171,7 @@ final class FakeRaftReceiver implements RaftReceiver {
     }
 
     @Override
-    public void removed() {
+    public void removed(long peer) {
         removed.set(true);
     }
 

@@ -341,7 +341,7 @@ final class AutopilotProcess {
                 joiner.addKnownUrls(List.of(runningFlags.peerUrl()));
             } else if (peer.clusterId() == host.clusterId()
                     && peer.state().membership().isRemoved(host.memberId())) {
-                engine.receiver().removed();
+                engine.receiver().removed(member.id());
             }
         }
         host.schedule(incarnation, DIAL_PAUSE, () -> dial(incarnation));
@@ -440,6 +440,9 @@ final class AutopilotProcess {
             if (String.valueOf(failure.getMessage()).contains("times in a row")) {
                 world.record(AutopilotProcess.this, "exit because of the disk");
                 exitReason = ExitReason.DISK;
+                return true;
+            }
+            if (String.valueOf(failure.getMessage()).startsWith("cannot continue the interrupted recovery")) {
                 return true;
             }
             if (host.joiner() != null) {
