@@ -1,11 +1,11 @@
 package dev.cetera.embed;
 
-import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.logs.Log;
 import dev.cetera.node.Node;
 import dev.cetera.node.bootstrap.AcceptedRecovery;
+import dev.cetera.node.bootstrap.RecoveryPlanner;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.recovery.RecoveryFiles;
@@ -13,7 +13,6 @@ import dev.cetera.recovery.RecoveryPlan;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -24,9 +23,6 @@ import org.jspecify.annotations.Nullable;
 final class RecoveryWatcher implements AutoCloseable {
     private static final Log LOG = Log.of("etcdserver");
     private static final long POLL_NANOS = 500_000_000;
-
-    /// The election timeouts for which members may still follow a leader that has just been lost.
-    private static final int STALE_LEADER_ELECTIONS = 3;
 
     /// Ends a member so that its next start carries out the recovery.
     static final class RestartException extends Exception {
@@ -97,12 +93,10 @@ final class RecoveryWatcher implements AutoCloseable {
 
     private void serve(RecoveryFiles.Request request) throws IOException, InterruptedException {
         awaitReplay();
-        var plan = plan(request);
-        if (!plan.refusal().isEmpty()
-                && !closed.await(STALE_LEADER_ELECTIONS * config.electionNanos(), TimeUnit.NANOSECONDS)) {
-            plan = plan(request);
-        }
-        conclude(request, plan);
+        var afterPause = CompletableFuture.delayedExecutor(
+                RecoveryPlanner.PAUSE_ELECTIONS * config.electionNanos(), TimeUnit.NANOSECONDS);
+        var planner = new RecoveryPlanner(node::report, node::members, peers, afterPause);
+        conclude(request, planner.plan(request.revisionBump()).join());
     }
 
     /// Waits for the member list to be current. An entry may wait for a lost member, so a lack of progress ends this
@@ -116,20 +110,6 @@ final class RecoveryWatcher implements AutoCloseable {
         }
     }
 
-    private RecoveryPlan plan(RecoveryFiles.Request request) {
-        var self = node.report();
-        var members = node.members();
-        var reports = new ConcurrentHashMap<Long, MemberReport>();
-        var queries = members.stream()
-                .filter(member -> member.id() != self.getID())
-                .map(member -> peers.report(member)
-                        .thenAccept(report -> reports.put(member.id(), report))
-                        .exceptionally(_ -> null))
-                .toList();
-        queries.forEach(CompletableFuture::join);
-        return new RecoveryPlan(self, members, reports, request.revisionBump());
-    }
-
     /// Does nothing if the request was withdrawn, or if the member is stopping, which makes its queries fail.
     private synchronized void conclude(RecoveryFiles.Request request, RecoveryPlan plan) throws IOException {
         if (closed.getCount() == 0 || !request.equals(readRequest())) {
@@ -138,15 +118,14 @@ final class RecoveryWatcher implements AutoCloseable {
         var refusal = plan.refusal();
         boolean accepted = request.execute() && refusal.isEmpty();
         if (accepted) {
-            new AcceptedRecovery(plan.self().getCommitIndex(), request.revisionBump())
-                    .write(Disk.real(), config.memberDir());
+            AcceptedRecovery.accept(Disk.real(), config.memberDir(), plan);
             plan.describe().lines().filter(line -> !line.isEmpty()).forEach(line -> LOG.warning("recovery: " + line));
         } else if (request.execute()) {
             LOG.warning("refused the request for a recovery: " + refusal);
         }
         try {
             files.deleteRequest();
-            files.writeResponse(request, new RecoveryFiles.Response(plan.describe(), refusal));
+            files.writeResponse(request, new RecoveryFiles.Response(plan.describe(), refusal, true));
         } finally {
             if (accepted) {
                 close();

@@ -1,9 +1,14 @@
 package dev.cetera.recovery;
 
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
 import dev.cetera.disk.Disk;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
@@ -28,6 +33,11 @@ public record RecoveryFiles(Path memberDir) {
     /// Exists from the member's decision until the recovery is durable.
     public static final String ACCEPTED = "recovery";
 
+    /// Written before [#ACCEPTED] is deleted: a JSON object whose [#FAILURE] is empty if the plan was carried out.
+    public static final String RESULT = "recovery-result";
+
+    public static final String FAILURE = "failure";
+
     /// A snapshot of a volume cannot be told from the original, so a request also expires.
     public static final Duration REQUEST_VALIDITY = Duration.ofHours(1);
 
@@ -42,7 +52,9 @@ public record RecoveryFiles(Path memberDir) {
     public record Request(Instant time, boolean execute, long revisionBump) {}
 
     /// The texts of a [RecoveryPlan].
-    public record Response(String plan, String refusal) {}
+    ///
+    /// @param writesResult false for an earlier build, which writes no [#RESULT]
+    public record Response(String plan, String refusal, boolean writesResult) {}
 
     /// The absolute paths from a member's flags that a plan needs while it is stopped. Each may be empty.
     public record Settings(String walDir, String clusterCa, String peerCertificate, String peerKey) {
@@ -85,7 +97,17 @@ public record RecoveryFiles(Path memberDir) {
     }
 
     public void writeResponse(Request request, Response response) throws IOException {
-        write(RESPONSE, Map.of("time", request.time, "plan", response.plan, "refusal", response.refusal));
+        write(
+                RESPONSE,
+                Map.of(
+                        "time",
+                        request.time,
+                        "plan",
+                        response.plan,
+                        "refusal",
+                        response.refusal,
+                        "writesResult",
+                        response.writesResult));
     }
 
     /// Returns and deletes the response to a request, or returns null if there is none yet.
@@ -95,11 +117,33 @@ public record RecoveryFiles(Path memberDir) {
             return null;
         }
         Files.deleteIfExists(memberDir.resolve(RESPONSE));
-        return new Response(values.getProperty("plan", ""), values.getProperty("refusal", ""));
+        return new Response(
+                values.getProperty("plan", ""),
+                values.getProperty("refusal", ""),
+                Boolean.parseBoolean(values.getProperty("writesResult")));
     }
 
     public boolean isInProgress() {
         return Files.exists(memberDir.resolve(ACCEPTED));
+    }
+
+    /// Returns why the last accepted plan was not carried out, or an empty string if all its effects are durable.
+    public String readFailure() throws IOException {
+        var file = memberDir.resolve(RESULT);
+        return parseFailure(Files.exists(file) ? Files.readAllBytes(file) : new byte[0]);
+    }
+
+    /// Like [#readFailure], for the contents of [#RESULT].
+    public static String parseFailure(byte[] contents) {
+        try {
+            if (JsonParser.parseString(new String(contents, StandardCharsets.UTF_8)) instanceof JsonObject result
+                    && result.get(FAILURE) instanceof JsonPrimitive failure) {
+                return failure.getAsString();
+            }
+        } catch (JsonParseException _) {
+            // Reported below.
+        }
+        return "the member has recorded no result; see its log";
     }
 
     public Settings readSettings() throws IOException {

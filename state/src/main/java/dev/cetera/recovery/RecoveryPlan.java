@@ -1,5 +1,7 @@
 package dev.cetera.recovery;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
@@ -14,17 +16,32 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param self the survivor's report
 /// @param members the members that the survivor knows, including itself
-/// @param reports what has responded at the other members' URLs, by listed ID; `UNKNOWN` if the query was rejected
+/// @param peers the states of the other members, by listed ID
 /// @param revisionBump 0 to keep the revision
-public record RecoveryPlan(
-        MemberReport self, List<Member> members, Map<Long, MemberReport> reports, long revisionBump) {
+public record RecoveryPlan(MemberReport self, List<Member> members, Map<Long, PeerState> peers, long revisionBump) {
     public RecoveryPlan {
         members = List.copyOf(members);
-        reports = Map.copyOf(reports);
+        peers = Map.copyOf(peers);
     }
 
     /// Returns why the recovery must not take place, or an empty string.
     public String refusal() {
+        if (!prefersAnother()) {
+            return obstacle();
+        }
+        var best = mostAdvanced();
+        var reason = commitIndex(best) > PeerState.of(self).commitIndex()
+                ? " is more advanced"
+                : self.getDiverged() ? " has not diverged" : " is equally advanced, and has the lower ID";
+        return name(best) + reason + "; run this command on its data directory";
+    }
+
+    /// Returns whether a recovery is possible, but another survivor takes precedence over this one.
+    public boolean prefersAnother() {
+        return obstacle().isEmpty() && !isSelf(mostAdvanced());
+    }
+
+    private String obstacle() {
         if (members.stream().noneMatch(this::isSelf)) {
             return "this member was removed, or has never caught up with its cluster; use another survivor";
         }
@@ -34,19 +51,30 @@ public record RecoveryPlan(
         if (2 * surviving > voters) {
             return surviving + " of " + voters + " voters have their data, which is a quorum; no recovery is needed";
         }
+        var unknownVoters = members.stream()
+                .filter(member -> !member.learner() && stateOf(member).mayBeRunning())
+                .toList();
+        if (2 * (surviving + unknownVoters.size()) > voters) {
+            return (surviving + unknownVoters.size()) + " of " + voters + " voters may be running, which is a quorum: "
+                    + refusal(unknownVoters.getFirst());
+        }
         for (var member : members) {
             var refusal = refusal(member);
             if (!refusal.isEmpty()) {
                 return refusal;
             }
         }
-        var best = mostAdvanced();
-        return isSelf(best) ? "" : name(best) + " is more advanced; run this command on its data directory";
+        return "";
     }
 
     private String refusal(Member member) {
         var report = report(member);
-        if (report == null || !isRunningInCluster(report)) {
+        // Also in a minority, it may be more advanced, or be recovering itself.
+        if (stateOf(member).mayBeRunning()) {
+            return name(member) + " " + stateOf(member).describeFailure()
+                    + "; repair the connection, or stop that process";
+        }
+        if (report == null || !stateOf(member).runsIn(self.getClusterID())) {
             return "";
         }
         if (report.getID() != member.id()) {
@@ -54,10 +82,10 @@ public record RecoveryPlan(
                     + ", so this directory is outdated";
         }
         // A learner never campaigns, and so remembers a lost leader.
-        if (!member.learner() && report.getLeader() != 0 && report.getLeader() != self.getID()) {
+        if (!member.learner() && hasOtherLeader(report)) {
             return name(member) + " has a leader, so a quorum exists";
         }
-        return commitIndex(member) > 0 || !report.getName().isEmpty()
+        return commitIndex(member) > 0 || !isEtcd(report)
                 ? ""
                 : name(member)
                         + " does not report its progress; stop it, and compare the directories with 'cluster doctor --data-dir'";
@@ -91,7 +119,7 @@ public record RecoveryPlan(
     private String state(Member member) {
         var report = report(member);
         if (report == null) {
-            return "does not respond";
+            return stateOf(member).describeFailure();
         }
         if (survivors().contains(member)) {
             long index = commitIndex(member);
@@ -103,7 +131,7 @@ public record RecoveryPlan(
             case EMPTY -> "responds, and has no data";
             case DAMAGED -> "responds, and its data is damaged";
             case RUNNING -> "another member responds at its URL";
-            case UNKNOWN, UNRECOGNIZED -> "cannot be queried from here; this member checks it when it starts";
+            case UNKNOWN, UNRECOGNIZED -> "responds with an unknown state";
         };
     }
 
@@ -111,40 +139,55 @@ public record RecoveryPlan(
         return members.stream()
                 .filter(member -> {
                     var report = report(member);
-                    return report != null && isRunningInCluster(report) && report.getID() == member.id();
+                    return report != null
+                            && stateOf(member).runsIn(self.getClusterID())
+                            && report.getID() == member.id();
                 })
                 .toList();
     }
 
+    /// The order does not depend on the member that plans, so all survivors choose the same one. In a tie, a running
+    /// etcd
+    /// comes last, because it cannot recover.
     private Member mostAdvanced() {
         return survivors().stream()
-                .filter(member -> isSelf(member)
-                        || !reports.getOrDefault(member.id(), self).getDiverged())
-                .max(Comparator.comparingLong(this::commitIndex).thenComparing(this::isSelf))
+                .min(Comparator.comparing((Member member) ->
+                                requireNonNull(report(member)).getDiverged())
+                        .thenComparing(this::commitIndex, Comparator.reverseOrder())
+                        .thenComparing(member -> !isSelf(member) && isEtcd(requireNonNull(report(member))))
+                        .thenComparing(Member::id, Long::compareUnsigned))
                 .orElseThrow();
     }
 
-    /// etcd reports no cluster ID.
-    private boolean isRunningInCluster(MemberReport report) {
-        return report.getState() == MemberReport.State.RUNNING
-                && (report.getClusterID() == 0 || report.getClusterID() == self.getClusterID());
+    /// For etcd, this is known only if its metrics were read.
+    private boolean hasOtherLeader(MemberReport report) {
+        return isEtcd(report)
+                ? report.getAppliedIndex() > 0 && !report.getEtcdWithoutLeader()
+                : report.getLeader() != 0 && report.getLeader() != self.getID();
     }
 
-    /// etcd and earlier builds report only the applied index.
+    private static boolean isEtcd(MemberReport report) {
+        return report.getName().isEmpty();
+    }
+
     private long commitIndex(Member member) {
-        var report = report(member);
-        return report == null ? 0 : Math.max(report.getCommitIndex(), report.getAppliedIndex());
+        return stateOf(member).commitIndex();
     }
 
     private @Nullable MemberReport report(Member member) {
-        return isSelf(member) ? self : reports.get(member.id());
+        return stateOf(member).report();
+    }
+
+    public PeerState stateOf(Member member) {
+        return isSelf(member) ? PeerState.of(self) : peers.getOrDefault(member.id(), new PeerState(null, "", ""));
     }
 
     private boolean isSelf(Member member) {
         return member.id() == self.getID();
     }
 
-    private static String name(Member member) {
+    /// Returns how a plan refers to a member.
+    public static String name(Member member) {
         return MemberId.text(member.id()) + " (" + GoStrconv.quote(member.name()) + ")";
     }
 }

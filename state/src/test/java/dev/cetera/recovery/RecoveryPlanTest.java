@@ -20,10 +20,14 @@ class RecoveryPlanTest {
     }
 
     private static RecoveryPlan plan(int size, MemberReport.Builder second) {
+        return plan(size, running(1), 2, PeerState.of(second.build()));
+    }
+
+    private static RecoveryPlan plan(int size, MemberReport.Builder self, long peerId, PeerState peer) {
         var members = LongStream.rangeClosed(1, size)
                 .mapToObj(id -> Member.of(id, List.of("http://m" + id), "m" + id))
                 .toList();
-        return new RecoveryPlan(running(1).build(), members, Map.of(2L, second.build()), 0);
+        return new RecoveryPlan(self.build(), members, Map.of(peerId, peer), 0);
     }
 
     @Test
@@ -49,5 +53,42 @@ class RecoveryPlanTest {
             assertThat(plan.describe())
                     .contains("(\"m3\"): does not respond", "(\"m2\") is removed", "after index 100", "must stay off");
         }
+    }
+
+    @Test
+    void memberThatRejectsTheQueryIsNotSilent() {
+        var rejecting = new PeerState(null, "expired certificate", "https://m2:2380");
+        assertThat(plan(3, running(1), 2, rejecting).refusal())
+                .contains("2 of 3 voters may be running", "expired certificate");
+        assertThat(plan(5, running(1), 2, rejecting).refusal())
+                .contains("https://m2:2380")
+                .doesNotContain("quorum");
+
+        var silent = plan(3, running(1), 2, new PeerState(null, "connection refused", ""));
+        assertThat(silent.refusal()).isEmpty();
+        assertThat(silent.describe()).contains("does not respond (connection refused)");
+    }
+
+    @Test
+    void survivorsChooseTheSameMember() {
+        assertPrecedes(running(1), running(2));
+        assertPrecedes(running(2).setCommitIndex(101), running(1));
+        assertPrecedes(running(2), running(1).setCommitIndex(101).setDiverged(true));
+        assertPrecedes(running(1).setDiverged(true), running(2).setDiverged(true));
+    }
+
+    private static void assertPrecedes(MemberReport.Builder chosen, MemberReport.Builder other) {
+        assertThat(plan(5, chosen, other.getID(), PeerState.of(other.build())).refusal())
+                .isEmpty();
+        assertThat(plan(5, other, chosen.getID(), PeerState.of(chosen.build())).refusal())
+                .contains(chosen.getName(), "run this command on its data directory");
+    }
+
+    @Test
+    void equallyAdvancedEtcdPreventsARecoveryOnlyIfItHasALeader() {
+        var etcd = running(1).clearName().clearClusterID().clearCommitIndex().setAppliedIndex(100);
+        assertThat(plan(5, running(2), 1, PeerState.of(etcd.build())).refusal()).contains("has a leader");
+        etcd.setEtcdWithoutLeader(true);
+        assertThat(plan(5, running(2), 1, PeerState.of(etcd.build())).refusal()).isEmpty();
     }
 }

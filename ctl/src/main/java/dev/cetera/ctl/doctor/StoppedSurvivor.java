@@ -9,6 +9,8 @@ import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.endpoint.Ipv6Zones;
 import dev.cetera.endpoint.TlsContexts;
 import dev.cetera.golang.GoStrconv;
+import dev.cetera.recovery.PeerState;
+import dev.cetera.recovery.PortProbe;
 import dev.cetera.recovery.RecoveryFiles;
 import dev.cetera.recovery.RecoveryPlan;
 import java.io.IOException;
@@ -16,11 +18,10 @@ import java.net.ConnectException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.net.http.HttpTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Optional;
 import javax.net.ssl.SSLContext;
 
 /// Plans a recovery for a member that is stopped, from its files and from the other members' peer ports. The member
@@ -45,9 +46,8 @@ public final class StoppedSurvivor {
             survivor = StoppedMember.read(directory, null);
         }
         var members = survivor.configuration().v2Store().members();
-        var others =
-                members.stream().filter(member -> member.id() != survivor.id()).toList();
-        var reports = new HashMap<Long, MemberReport>();
+        var others = PeerState.peersOf(survivor.id(), members);
+        var peers = new HashMap<Long, PeerState>();
         var http = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
                 .sslContext(peerTls(settings))
@@ -55,7 +55,7 @@ public final class StoppedSurvivor {
         try {
             var responses = ClusterClient.inParallel(others, member -> query(http, member))
                     .iterator();
-            others.forEach(member -> responses.next().ifPresent(report -> reports.put(member.id(), report)));
+            others.forEach(member -> peers.put(member.id(), responses.next()));
         } finally {
             http.shutdownNow();
         }
@@ -63,7 +63,7 @@ public final class StoppedSurvivor {
                 .setName(survivor.name())
                 .setClusterID(survivor.clusterId())
                 .setCommitIndex(survivor.log().commitIndex());
-        return new RecoveryPlan(self.build(), members, reports, revisionBump);
+        return new RecoveryPlan(self.build(), members, peers, revisionBump);
     }
 
     /// Servers are not verified: nothing secret is sent, and a response can only prevent the recovery.
@@ -79,8 +79,8 @@ public final class StoppedSurvivor {
         }
     }
 
-    private static Optional<MemberReport> query(HttpClient http, Member member) throws InterruptedException {
-        Optional<MemberReport> result = Optional.empty();
+    private static PeerState query(HttpClient http, Member member) throws InterruptedException {
+        var errors = new ArrayList<String>();
         for (var url : member.peerUrls()) {
             try {
                 var request = HttpRequest.newBuilder(Ipv6Zones.toUri(url + "/members/report"))
@@ -90,17 +90,18 @@ public final class StoppedSurvivor {
                         request,
                         HttpResponse.BodyHandlers.limiting(HttpResponse.BodyHandlers.ofByteArray(), MAX_REPORT_BYTES));
                 // etcd has no such route.
-                return Optional.of(
+                return PeerState.of(
                         response.statusCode() == 200
                                 ? MemberReport.parseFrom(response.body())
                                 : running(member.id()).build());
-            } catch (ConnectException | HttpTimeoutException _) {
-                // Try its next URL.
-            } catch (IOException | IllegalArgumentException _) {
-                result = Optional.of(MemberReport.getDefaultInstance());
+            } catch (ConnectException _) {
+                errors.add(url + ": cannot connect"); // the exception has no message
+            } catch (IOException | IllegalArgumentException e) {
+                errors.add(url + ": " + e.getMessage());
             }
         }
-        return result;
+        return PeerState.probe(member, String.join("; ", errors), PortProbe::isListening)
+                .join();
     }
 
     private static MemberReport.Builder running(long id) {

@@ -4,14 +4,17 @@ import com.google.gson.JsonObject;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.disk.Disk;
 import dev.cetera.logs.Log;
+import dev.cetera.node.StartException;
+import dev.cetera.node.spi.PeerClient;
 import dev.cetera.raft.RecoveredState;
 import dev.cetera.recovery.RecoveryFiles;
+import dev.cetera.recovery.RecoveryPlan;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.MetaKey;
 import dev.cetera.schema.Revision;
+import dev.cetera.wal.Wal;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -21,11 +24,21 @@ import org.jspecify.annotations.Nullable;
 /// @param commitIndex the member's commit index when it found that there is no quorum
 /// @param revisionBump 0 to keep the revision
 /// @param targetRevision the raised revision, or 0 until it is known
-public record AcceptedRecovery(long commitIndex, long revisionBump, long targetRevision) {
+/// @param begun whether the WAL may have been changed, after which the member cannot return to its former cluster
+public record AcceptedRecovery(
+        long commitIndex, long revisionBump, long targetRevision, RecoveryPeers peers, boolean begun) {
     private static final Log LOG = Log.of("etcdserver");
 
+    /// Creates a recovery that does not depend on the state of other members.
     public AcceptedRecovery(long commitIndex, long revisionBump) {
-        this(commitIndex, revisionBump, 0);
+        this(commitIndex, revisionBump, 0, RecoveryPeers.NONE, true);
+    }
+
+    /// Makes the next start carry out a plan.
+    public static void accept(Disk disk, Path memberDir, RecoveryPlan plan) throws IOException {
+        delete(disk, memberDir, RecoveryFiles.RESULT);
+        new AcceptedRecovery(plan.self().getCommitIndex(), plan.revisionBump(), 0, RecoveryPeers.of(plan), false)
+                .write(disk, memberDir);
     }
 
     public void write(Disk disk, Path memberDir) throws IOException {
@@ -33,33 +46,68 @@ public record AcceptedRecovery(long commitIndex, long revisionBump, long targetR
         json.addProperty("commitIndex", commitIndex);
         json.addProperty("revisionBump", revisionBump);
         json.addProperty("targetRevision", targetRevision);
+        json.add("peers", peers.toJson());
+        json.addProperty("begun", begun);
         new JsonFile(disk, memberDir, RecoveryFiles.ACCEPTED).write(json);
     }
 
-    /// Returns the recovery that this start must carry out, or null.
-    static @Nullable AcceptedRecovery pending(
-            Disk disk, Path memberDir, long memberId, RecoveredState recovered, StateMachine machine)
+    /// Earlier builds wrote only the first three fields.
+    private static AcceptedRecovery fromJson(JsonObject json) throws IOException {
+        return new AcceptedRecovery(
+                json.get("commitIndex").getAsLong(),
+                json.get("revisionBump").getAsLong(),
+                json.get("targetRevision").getAsLong(),
+                json.has("peers") ? RecoveryPeers.fromJson(json.getAsJsonObject("peers")) : RecoveryPeers.NONE,
+                !json.has("begun") || json.get("begun").getAsBoolean());
+    }
+
+    /// Returns the recovery that this start must carry out, or null. One whose plan no longer holds is abandoned.
+    ///
+    /// @throws StartException if it can be neither continued nor abandoned
+    static @Nullable AcceptedRecovery begin(
+            Disk disk,
+            Path memberDir,
+            Wal.Metadata ids,
+            RecoveredState recovered,
+            StateMachine machine,
+            PeerClient client)
             throws IOException {
-        var stored = new JsonFile(disk, memberDir, RecoveryFiles.ACCEPTED)
-                .<Optional<AcceptedRecovery>>read(
-                        json -> Optional.of(new AcceptedRecovery(
-                                json.get("commitIndex").getAsLong(),
-                                json.get("revisionBump").getAsLong(),
-                                json.get("targetRevision").getAsLong())),
-                        Optional.empty());
-        if (stored.isEmpty()) {
+        if (!disk.exists(memberDir.resolve(RecoveryFiles.ACCEPTED))) {
             return null;
         }
+        var stored = new JsonFile(disk, memberDir, RecoveryFiles.ACCEPTED)
+                .<Optional<AcceptedRecovery>>read(json -> Optional.of(fromJson(json)), Optional.empty())
+                .orElse(null);
+        var conflict = stored == null ? "its file is malformed" : stored.findConflict(ids, recovered, machine, client);
+        if (stored == null || !conflict.isEmpty()) {
+            LOG.warning("abandoning the recovery, because " + conflict);
+            end(disk, memberDir, conflict);
+            return null;
+        }
+        var begun = new AcceptedRecovery(
+                stored.commitIndex, stored.revisionBump, stored.targetRevision, stored.peers, true);
+        begun.write(disk, memberDir);
+        return begun;
+    }
+
+    private String findConflict(Wal.Metadata ids, RecoveredState recovered, StateMachine machine, PeerClient client)
+            throws IOException {
         long knownCommitIndex =
                 Math.max(recovered.hardState().commit(), machine.backend().consistentIndex());
-        if (knownCommitIndex > stored.get().commitIndex
-                && !ForceNewCluster.isOnlyMember(memberId, recovered, machine)) {
-            LOG.warning("abandoning the recovery, because a quorum has committed entries since it was accepted");
-            return null;
+        // The recovery's own removals raise the index too, and reach the log before the backend.
+        boolean hasRemovals = begun && ForceNewCluster.isOnlyMemberInLog(ids.nodeId(), recovered, machine);
+        if (knownCommitIndex > commitIndex && !hasRemovals) {
+            return "a quorum has committed entries since it was accepted";
         }
-        // The process may have been killed before it synced the file's rename.
-        disk.syncDirectory(memberDir);
-        return stored.get();
+        if (knownCommitIndex < commitIndex && !begun) {
+            return "only the entries up to index " + knownCommitIndex + " were stored as committed";
+        }
+        var conflict = peers.findConflict(client, ids.clusterId());
+        if (begun && !conflict.isEmpty()) {
+            throw new StartException("cannot continue the interrupted recovery, because " + conflict
+                    + "; stop that member, or keep it and move this member's data directory aside");
+        }
+        return conflict;
     }
 
     boolean needsBump(StateMachine machine) {
@@ -72,25 +120,43 @@ public record AcceptedRecovery(long commitIndex, long revisionBump, long targetR
     /// The change gets an index that no WAL has, so new members receive a snapshot instead of replaying the log.
     ///
     /// @param machine must have applied the whole log
-    void bump(Disk disk, Path memberDir, StateMachine machine) throws IOException {
+    /// @return this recovery with its target revision
+    AcceptedRecovery bump(Disk disk, Path memberDir, StateMachine machine) throws IOException {
         long target = machine.store().view().revision() + revisionBump;
-        new AcceptedRecovery(commitIndex, revisionBump, target).write(disk, memberDir);
+        var bumped = new AcceptedRecovery(commitIndex, revisionBump, target, peers, begun);
+        bumped.write(disk, memberDir);
         var backend = machine.backend();
         backend.put(Bucket.META, MetaKey.SCHEDULED_COMPACTION.bytes(), Revision.putKey(target, 0));
         backend.consistentIndex(backend.consistentIndex() + 1);
         backend.commit();
         LOG.info("raised the revision to " + target + ", and marked it as compacted");
+        return bumped;
     }
 
-    /// Deletes the files of a recovery, if there is one. Called before the member runs.
+    /// Ends a recovery whose effects are all durable. Called before the member runs.
     static void finish(Disk disk, Path memberDir) throws IOException {
+        end(disk, memberDir, "");
+    }
+
+    /// Ends a recovery that is left in a directory without a WAL.
+    static void discard(Disk disk, Path memberDir) throws IOException {
         if (disk.exists(memberDir.resolve(RecoveryFiles.ACCEPTED))) {
-            for (var name : List.of(RecoveryFiles.REQUEST, RecoveryFiles.ACCEPTED)) {
-                if (disk.exists(memberDir.resolve(name))) {
-                    disk.delete(memberDir.resolve(name));
-                    disk.syncDirectory(memberDir);
-                }
-            }
+            end(disk, memberDir, "the member has no WAL");
+        }
+    }
+
+    private static void end(Disk disk, Path memberDir, String failure) throws IOException {
+        var result = new JsonObject();
+        result.addProperty(RecoveryFiles.FAILURE, failure);
+        new JsonFile(disk, memberDir, RecoveryFiles.RESULT).write(result);
+        delete(disk, memberDir, RecoveryFiles.REQUEST);
+        delete(disk, memberDir, RecoveryFiles.ACCEPTED);
+    }
+
+    private static void delete(Disk disk, Path memberDir, String name) throws IOException {
+        if (disk.exists(memberDir.resolve(name))) {
+            disk.delete(memberDir.resolve(name));
+            disk.syncDirectory(memberDir);
         }
     }
 }

@@ -99,6 +99,9 @@ public final class Bootstrap {
     /// Open files that a failed start must close.
     private final List<Closeable> openFiles = new ArrayList<>();
 
+    /// The recovery that this start carries out, if any.
+    private @Nullable AcceptedRecovery recovery;
+
     private Bootstrap(Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment environment) {
         this.disk = disk;
         this.environment = environment;
@@ -124,7 +127,9 @@ public final class Bootstrap {
                     ? bootstrap.restart(v2Deprecation)
                     : bootstrap.createMember();
             ForceNewClusterGuard.recordStart(disk, config);
-            AcceptedRecovery.finish(disk, config.memberDir());
+            if (bootstrap.recovery != null) {
+                AcceptedRecovery.finish(disk, config.memberDir());
+            }
             booted = true;
             return result;
         } finally {
@@ -197,6 +202,7 @@ public final class Bootstrap {
     // New member
 
     private Result createMember() throws IOException {
+        AcceptedRecovery.discard(disk, config.memberDir());
         var initialState = switch (config.clustering().beginning()) {
             case FOUND -> new NewCluster(config, environment).bootstrap();
             case JOIN -> new ExistingCluster(config, environment).join();
@@ -313,7 +319,15 @@ public final class Bootstrap {
                         .forRestart(
                                 memberId, members.current().version(), versionEntries, backend, environment.peers()));
         v2Deprecation.check(environment.release().get(), snapshot, hasV2Content, recovered, wal.reader());
-        var recovery = AcceptedRecovery.pending(disk, config.memberDir(), memberId, recovered, openedMachine.machine());
+        if (recovery == null) {
+            recovery = AcceptedRecovery.begin(
+                    disk,
+                    config.memberDir(),
+                    replay.metadata(),
+                    recovered,
+                    openedMachine.machine(),
+                    environment.peers());
+        }
         boolean forced = recovery != null
                 || forceNewClusterGuard.shouldForce(replay.metadata(), recovered, openedMachine.machine());
         boolean isBumped = recovery != null
@@ -327,7 +341,7 @@ public final class Bootstrap {
             if (recovery != null && recovery.needsBump(openedMachine.machine())) {
                 var _ = new RecoveredEntries(recovered, wal.reader())
                         .applyTo(openedMachine.machine(), environment.time());
-                recovery.bump(disk, config.memberDir(), openedMachine.machine());
+                recovery = recovery.bump(disk, config.memberDir(), openedMachine.machine());
                 closeOpened();
                 openFiles.clear();
                 return restart(v2Deprecation);

@@ -97,15 +97,21 @@ final class ForceNewCluster {
     /// @param machine the freshly opened state machine; not modified
     /// @throws IOException if an entry or the backend cannot be read
     static boolean isOnlyMember(long memberId, RecoveredState recoveredState, StateMachine machine) throws IOException {
+        var ids = new ArrayList<String>();
+        machine.backend().forEach(Bucket.MEMBERS, (id, _) -> ids.add(new String(id, StandardCharsets.UTF_8)));
+        return isOnlyMemberInLog(memberId, recoveredState, machine)
+                && Set.of(MemberId.text(memberId)).containsAll(ids);
+    }
+
+    /// Returns whether this is the only member after all entries of the log, committed or not.
+    static boolean isOnlyMemberInLog(long memberId, RecoveredState recoveredState, StateMachine machine)
+            throws IOException {
         var membership = machine.members().copy();
         var conf = recoveredState.snapshot().conf();
         for (var entry : recoveredState.confChanges()) {
             conf = entry.index() <= machine.membershipIndex() ? conf : confStateAfter(conf, entry, membership);
         }
-        var ids = new ArrayList<String>();
-        machine.backend().forEach(Bucket.MEMBERS, (id, _) -> ids.add(new String(id, StandardCharsets.UTF_8)));
-        return memberIds(conf).equals(Set.of(memberId))
-                && Set.of(MemberId.text(memberId)).containsAll(ids);
+        return memberIds(conf).equals(Set.of(memberId));
     }
 
     /// Returns the members after all entries of the log, committed or not. Does not change `machine`.

@@ -212,6 +212,11 @@ public interface PeerClient {
         return report(member.peerUrls().getFirst());
     }
 
+    /// Returns whether a peer or client URL accepts connections, whatever becomes of a request. The future never fails.
+    default CompletableFuture<Boolean> isListening(String url) {
+        return CompletableFuture.completedFuture(false);
+    }
+
     /// Names this member's peer URLs to a member that waits to start, as every raft request does.
     default CompletableFuture<Void> announce(String peerUrl, List<String> ownUrls) {
         return CompletableFuture.failedFuture(new PeerException("this client cannot send an announcement"));

@@ -26,6 +26,7 @@ import dev.cetera.node.ForwarderTerm;
 import dev.cetera.node.Progress;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
+import dev.cetera.recovery.PortProbe;
 import dev.cetera.tls.ClientTls;
 import io.netty.handler.codec.http.HttpMethod;
 import java.io.IOException;
@@ -342,6 +343,11 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     @Override
     public CompletableFuture<MemberReport> report(Member member) {
         return autopilot.report(member);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> isListening(String url) {
+        return PortProbe.isListening(url);
     }
 
     @Override

@@ -1,11 +1,14 @@
 package dev.cetera.node.bootstrap;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.node.engine.InMemoryCluster;
 import dev.cetera.recovery.RecoveryFiles;
+import dev.cetera.recovery.RecoveryPlan;
+import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,7 +25,7 @@ class AcceptedRecoveryTest {
             cluster.partition(survivor);
             survivor.put("key", "uncommitted");
             survivor.runBatches();
-            accept(survivor);
+            accept(cluster, survivor);
             cluster.members.values().forEach(InMemoryCluster.TestMember::kill);
             var accepted = survivor.disk.copy();
             survivor.start();
@@ -41,6 +44,9 @@ class AcceptedRecoveryTest {
                 for (var remains : List.of(disk.crash(), disk.crash(), disk.kill())) {
                     survivor.disk = remains;
                     survivor.start();
+                    assertThat(failure(survivor)).as("crash at %d", operation).isEmpty();
+                    survivor.kill(); // success means that a power loss changes nothing
+                    survivor.start();
                     cluster.awaitReady();
                     var view = survivor.engine().machine().store().view();
                     assertThat(List.of(view.revision(), view.compactRevision()))
@@ -48,7 +54,7 @@ class AcceptedRecoveryTest {
                             .containsOnly(1002L);
                     assertThat(survivor.get("key")).isEqualTo("value");
                     assertThat(survivor.state().confState().voters()).containsExactly(survivor.id());
-                    assertThat(remains.exists(survivor.config.memberDir().resolve(RecoveryFiles.ACCEPTED)))
+                    assertThat(survivor.disk.exists(survivor.config.memberDir().resolve(RecoveryFiles.ACCEPTED)))
                             .isFalse();
                 }
             }
@@ -59,7 +65,7 @@ class AcceptedRecoveryTest {
     void isAbandonedIfAQuorumHasCommittedSince() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var member = cluster.follower();
-            accept(member);
+            accept(cluster, member);
             cluster.leader().put("key", "value");
             cluster.advanceTime(200);
             member.stop();
@@ -67,10 +73,97 @@ class AcceptedRecoveryTest {
             cluster.awaitReady();
             assertThat(member.state().confState().voters()).hasSize(3);
             assertThat(member.engine().machine().store().view().revision()).isEqualTo(2);
+            assertThat(failure(member)).contains("a quorum has committed");
         }
     }
 
-    private static void accept(InMemoryCluster.TestMember member) throws Exception {
-        new AcceptedRecovery(member.state().status().commit(), 1000).write(member.disk, member.config.memberDir());
+    @ParameterizedTest
+    @ValueSource(strings = {"has started", "cannot be queried", "has recovered"})
+    void isAbandonedIfAnotherMemberMayBeRecovering(String change) throws Exception {
+        try (var cluster = InMemoryCluster.started("a", "b", "c", "d")) {
+            var member = cluster.leader();
+            var other = cluster.follower();
+            var report = other.node().report();
+            if (change.equals("has recovered")) {
+                cluster.reports.put(
+                        other.peerUrl,
+                        report.toBuilder().setCommitIndex(1).setAppliedIndex(1).build());
+            }
+            accept(cluster, member);
+            member.stop();
+            if (change.equals("cannot be queried")) {
+                cluster.listeningUrls.add(other.peerUrl);
+            } else {
+                cluster.reports.put(other.peerUrl, report);
+            }
+            member.start();
+            cluster.awaitReady();
+            assertThat(failure(member)).contains(change);
+            assertThat(member.state().confState().voters()).hasSize(4);
+        }
+    }
+
+    @Test
+    void interruptedRecoveryDoesNotContinueBesideAnotherMember() throws Exception {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
+            var member = cluster.leader();
+            var other = cluster.follower();
+            accept(cluster, member);
+            member.stop();
+            member.disk.failNextSync(path -> path.endsWith(RecoveryFiles.RESULT + ".tmp"));
+            assertThatThrownBy(member::start).isInstanceOf(IOException.class);
+            member.kill();
+
+            cluster.reports.put(other.peerUrl, other.node().report());
+            assertThatThrownBy(member::start).hasMessageContaining("cannot continue the interrupted recovery");
+            cluster.reports.clear();
+            member.start();
+            assertThat(failure(member)).isEmpty();
+            assertThat(member.node().revision()).isEqualTo(1001);
+        }
+    }
+
+    @Test
+    void malformedFileIsAFailure() throws Exception {
+        try (var cluster = InMemoryCluster.started("a")) {
+            var member = cluster.leader();
+            member.stop();
+            member.disk.put(member.config.memberDir().resolve(RecoveryFiles.ACCEPTED), new byte[] {'{'});
+            member.start();
+            assertThat(failure(member)).contains("malformed");
+        }
+    }
+
+    @Test
+    void planCountsAMemberThatRespondsToEitherQuery() throws Exception {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
+            var other = cluster.follower();
+            Runnable starts =
+                    () -> cluster.reports.put(other.peerUrl, other.node().report());
+            assertThat(plan(cluster, cluster.leader(), starts).refusal()).contains("2 of 3");
+            assertThat(plan(cluster, cluster.leader(), cluster.reports::clear).refusal())
+                    .contains("2 of 3");
+            assertThat(plan(cluster, cluster.leader(), () -> {}).refusal()).isEmpty();
+        }
+    }
+
+    private static RecoveryPlan plan(InMemoryCluster cluster, InMemoryCluster.TestMember member, Runnable duringPause) {
+        var planner = new RecoveryPlanner(member.node()::report, member.node()::members, cluster.peerClient, task -> {
+            duringPause.run();
+            task.run();
+        });
+        return planner.plan(1000).join();
+    }
+
+    private static void accept(InMemoryCluster cluster, InMemoryCluster.TestMember member) throws Exception {
+        // The backend must list the members, as it does in a real survivor.
+        member.engine().timers().commit();
+        member.runBatches();
+        AcceptedRecovery.accept(member.disk, member.config.memberDir(), plan(cluster, member, () -> {}));
+    }
+
+    private static String failure(InMemoryCluster.TestMember member) throws IOException {
+        return RecoveryFiles.parseFailure(
+                member.disk.bytes(member.config.memberDir().resolve(RecoveryFiles.RESULT)));
     }
 }

@@ -1,6 +1,7 @@
 package dev.cetera.node.engine;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
@@ -354,6 +355,12 @@ public final class InMemoryCluster implements AutoCloseable {
     /// The members that respond to peer requests.
     public Predicate<TestMember> respondsToPeers = _ -> true;
 
+    /// By peer URL, the responses to a request for a report.
+    public final Map<String, MemberReport> reports = new LinkedHashMap<>();
+
+    /// The URLs that accept connections although they serve no report.
+    public final Set<String> listeningUrls = new HashSet<>();
+
     /// Whether version requests to stopped members hang instead of failing.
     boolean versionRequestsHang;
 
@@ -589,6 +596,17 @@ public final class InMemoryCluster implements AutoCloseable {
             return testMember == null
                     ? noResponse()
                     : CompletableFuture.completedFuture(testMember.state().progress());
+        }
+
+        @Override
+        public CompletableFuture<MemberReport> report(String peerUrl) {
+            var report = reports.get(peerUrl);
+            return report == null ? noResponse() : CompletableFuture.completedFuture(report);
+        }
+
+        @Override
+        public CompletableFuture<Boolean> isListening(String url) {
+            return CompletableFuture.completedFuture(listeningUrls.contains(url));
         }
 
         @Override

@@ -20,6 +20,8 @@ final class RecoverCommand {
 
     private static final Duration MIN_TIMEOUT = Duration.ofSeconds(45);
     private static final long POLL_MILLIS = 100;
+    private static final String AWAITS_RESTART =
+            "the member has accepted the plan, and completes it when it has restarted; see its log";
 
     private final Session session;
     private final RecoveryFiles files;
@@ -66,7 +68,7 @@ final class RecoverCommand {
 
     private void recoverStopped(DataDirectory directory) throws CommandException, IOException, InterruptedException {
         var plan = StoppedSurvivor.plan(directory, files.readSettings(), request.revisionBump());
-        print(new RecoveryFiles.Response(plan.describe(), plan.refusal()));
+        print(plan.describe(), plan.refusal());
         if (request.execute()) {
             files.writeRequest(request);
             session.println("\nStart this member with Cetera and its usual flags within "
@@ -90,26 +92,30 @@ final class RecoverCommand {
                 files.deleteRequest();
                 throw new CommandException(
                         ExitCode.ERROR,
-                        "the member has not responded; it may be etcd, or still starting. Stop it, and repeat this command");
+                        files.isInProgress()
+                                ? AWAITS_RESTART
+                                : "the member has not responded; it may be etcd, or still starting. Stop it, and repeat this command");
             }
         }
-        print(response);
+        print(response.plan(), response.refusal());
         if (request.execute()) {
             for (deadline = deadline(); files.isInProgress(); ) {
                 if (!pause(deadline)) {
-                    throw new CommandException(
-                            ExitCode.ERROR,
-                            "the member has accepted the plan, and completes it when it has restarted; see its log");
+                    throw new CommandException(ExitCode.ERROR, AWAITS_RESTART);
                 }
+            }
+            var failure = response.writesResult() ? files.readFailure() : "";
+            if (!failure.isEmpty()) {
+                throw new CommandException(ExitCode.ERROR, "the plan was not carried out: " + failure);
             }
             session.println("\nThe member has restarted. Check the result with 'ceteractl cluster status'.");
         }
     }
 
-    private void print(RecoveryFiles.Response response) throws CommandException {
-        session.println(response.plan());
-        if (!response.refusal().isEmpty()) {
-            throw new CommandException(ExitCode.ERROR, response.refusal());
+    private void print(String plan, String refusal) throws CommandException {
+        session.println(plan);
+        if (!refusal.isEmpty()) {
+            throw new CommandException(ExitCode.ERROR, refusal);
         }
     }
 
