@@ -70,6 +70,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has no leader.'
           runbook_url: docs/doctor.md
+      - alert: CeteraClusterSplit
+        expr: max by (namespace, job) (cetera_split_peers{job=~".+"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }} has split into two clusters, which may both accept writes.'
+          runbook_url: docs/operations.md#two-clusters
       # Compares with an earlier commit index, because members are scraped at different moments.
       - alert: CeteraMemberLagging
         expr: |-

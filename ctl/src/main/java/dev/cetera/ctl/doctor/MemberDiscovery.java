@@ -40,6 +40,7 @@ record MemberDiscovery(ClusterClient client, Findings findings) {
                 .toList();
         var probes = new ArrayList<>(ClusterClient.inParallel(advertisedUrls, client::probe));
         probes.addAll(endpointProbes);
+        SplitClusterCheck.run(states(probes), findings);
         for (var state : states(endpointProbes)) {
             if (!isSameCluster(source, state)) {
                 findings.add(

@@ -223,4 +223,20 @@ final class LiveChecksTest {
         assertThat(findingsOf(findings -> AvailabilityChecks.run(3, samples, findings)))
                 .containsExactlyInAnyOrder("WARNING link-cut a", "WARNING slow-disk b");
     }
+
+    @Test
+    void twoClustersWithOneIdAreUnsafe() {
+        var a = Member.newBuilder().setID('a').build();
+        var b = Member.newBuilder().setID('b').build();
+        var alone = member("a", status(5, 5).setLeader('a'), "cetera_split_peers 0\n", a);
+        for (var other : List.of(
+                member("b", status(5, 5).setLeader('b'), "", b),
+                member("b", status(5, 5).setLeader('b'), "cetera_split_peers 1\n", a, b))) {
+            assertThat(findingsOf(findings -> SplitClusterCheck.run(List.of(alone, other), findings)))
+                    .containsExactly("UNSAFE split-cluster");
+        }
+        var justRemoved = member("b", status(5, 5).setLeader('b'), "", a, b);
+        assertThat(findingsOf(findings -> SplitClusterCheck.run(List.of(alone, justRemoved), findings)))
+                .isEmpty();
+    }
 }

@@ -426,3 +426,20 @@ tests:
     input_series:
       - {series: 'cetera_failover_cut_link{job="db",instance="a",Remote="b"}', values: 0x9 1}
     alert_rule_test: [{alertname: CeteraLinkCut, eval_time: 10m, exp_alerts: []}]
+
+  - interval: 1m
+    input_series:
+      - {series: 'cetera_split_peers{job="db",instance="a"}', values: 1x10}
+      - {series: 'cetera_split_peers{job="db",instance="b"}', values: 0x10}
+    alert_rule_test:
+      - alertname: CeteraClusterSplit
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: db}
+            exp_annotations:
+              summary: db has split into two clusters, which may both accept writes.
+              runbook_url: docs/operations.md#two-clusters
+  - interval: 1m
+    input_series:
+      - {series: 'cetera_split_peers{job="db",instance="a"}', values: 1x5 0x5}
+    alert_rule_test: [{alertname: CeteraClusterSplit, eval_time: 10m, exp_alerts: []}]

@@ -41,6 +41,7 @@ class AlertDurationInteropTest {
                 "etcd_disk_wal_fsync_duration_seconds_bucket{job='etcd',le='0.1'} 0 0+9",
                 "etcd_disk_wal_fsync_duration_seconds_bucket{job='etcd',le='+Inf'} 0+9 0+9");
         cases.addLastingFault("CeteraMembersDown", "up{job='etcd'} 0 1");
+        cases.addLastingFault("CeteraClusterSplit", "cetera_split_peers{job='etcd'} 1 0");
         cases.addLastingFault("CeteraNoLeader", "etcd_server_has_leader{job='etcd'} 0 1");
         cases.addLastingFault(
                 "CeteraMemberLagging",

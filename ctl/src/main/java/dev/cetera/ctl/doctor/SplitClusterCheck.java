@@ -1,0 +1,52 @@
+package dev.cetera.ctl.doctor;
+
+import java.util.List;
+
+/// Finds two clusters that have the same ID, as after a recovery during a partition. Stateless.
+final class SplitClusterCheck {
+    private SplitClusterCheck() {}
+
+    /// Reports at most one finding.
+    ///
+    /// @param states those of all responding endpoints, also of members that another one does not list
+    static void run(List<MemberState> states, Findings findings) {
+        for (var state : states) {
+            for (var other : states) {
+                if (excludes(state, other) && excludes(other, state)) {
+                    report(
+                            state.endpoint() + " and " + other.endpoint() + " have leaders, and do not list each other",
+                            findings);
+                    return;
+                }
+            }
+        }
+        states.stream()
+                .filter(state -> state.metrics().value("cetera_split_peers").orElse(0) > 0)
+                .findFirst()
+                .ifPresent(state -> report(
+                        "a quorum lists the member at " + state.endpoint()
+                                + ", but a peer has removed it; its log names that peer",
+                        findings));
+    }
+
+    private static boolean excludes(MemberState state, MemberState other) {
+        return state.status() != null
+                && other.status() != null
+                && state.status().getHeader().getClusterId()
+                        == other.status().getHeader().getClusterId()
+                && !state.hasNoLeader()
+                && state.status().getLeader() != other.status().getLeader()
+                && !state.members().isEmpty()
+                && state.members().stream().noneMatch(member -> member.getID() == other.id());
+    }
+
+    private static void report(String evidence, Findings findings) {
+        findings.add(
+                Severity.UNSAFE,
+                Check.SPLIT_CLUSTER,
+                Findings.CLUSTER,
+                "two clusters have the same ID, and both may accept writes: " + evidence,
+                "# Save a snapshot of each. Stop the members of one cluster, and replace them in the other:\n"
+                        + Remedies.REPLACE_TEMPLATE);
+    }
+}
