@@ -3,6 +3,7 @@ package dev.cetera.lab.released;
 import static dev.cetera.rpc.GrpcRequests.timeToLiveWithKeysRequest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
@@ -32,7 +33,9 @@ import dev.cetera.mvcc.StoreLimits;
 import dev.cetera.node.bootstrap.AutopilotFile;
 import dev.cetera.node.bootstrap.ClusterHistory;
 import dev.cetera.node.snapshot.WalHistoryFile;
+import dev.cetera.recovery.RecoveryFiles;
 import dev.cetera.schema.Backend;
+import dev.cetera.tls.MemberCertificates;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannelBuilder;
@@ -45,9 +48,13 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
@@ -108,6 +115,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// - In `257a48b1/rebuilding`, the key index was deleted, and its rebuild with small limits was stopped in the merge.
 /// - `00a95e71/autopilot` is from a member that joined a cluster of one.
 /// - `257a48b1/cluster.pem` is from `ceteractl ca init`. Its key protects nothing.
+///
+/// In `3d4bf894`, the data directory is of one of two members, at revision 2. It was killed during `cluster recover
+/// --bump-revision=1000000000`, when its WAL had the removal and its backend did not. `dropped-cas` is from a rotation
+/// of `257a48b1/cluster.pem`.
 ///
 /// Never regenerate these fixtures with newer code. Add new ones for a later release.
 @Timeout(120)
@@ -216,6 +227,52 @@ class DataFilesTest {
         var file = RESOURCES.resolve("257a48b1/cluster.pem");
 
         assertThat(ClusterCaFile.read(file).activeId()).isEqualTo("7bc8b554");
+    }
+
+    @Test
+    void releasedRecoveryThatWasInterruptedIsCompleted() throws Exception {
+        var files = new RecoveryFiles(unzipDataDir("3d4bf894/"));
+
+        try (var member = start(directory)) {
+            member.awaitServing(30_000);
+            var endpoints = "--endpoints=127.0.0.1:"
+                    + member.clientAddresses().getFirst().getPort();
+            assertThat(ceteractl(endpoints, "--command-timeout=30s", "get", "owner", "--write-out=json"))
+                    .contains("\"revision\":1000000002,", "\"count\":1");
+        }
+        assertThat(files.readFailure()).isEmpty();
+    }
+
+    @Test
+    void releasedRequestResponseAndSettingsOfARecoveryAreRead() throws Exception {
+        var released = RESOURCES.resolve("3d4bf894");
+        var request = new RecoveryFiles.Request(Instant.parse("2026-12-31T12:54:53.928288160Z"), true, 1_000_000_000);
+        var files = new RecoveryFiles(directory);
+        Files.copy(released.resolve("recovery-response"), directory.resolve("recovery-response"));
+        // A request is valid only with the inode and the creation time of its own file.
+        var file = Files.createFile(directory.resolve("recovery-request"));
+        var created = (FileTime) Files.getAttribute(file, "creationTime");
+        var identity = "fileIdentity=" + Files.getAttribute(file, "unix:ino") + "/" + created.toMillis();
+        Files.writeString(
+                file, Files.readString(released.resolve("recovery-request")).replaceFirst("fileIdentity=.*", identity));
+        Files.setLastModifiedTime(file, created);
+
+        assertThat(files.readRequest(request.time())).isEqualTo(request);
+        var response = Objects.requireNonNull(files.takeResponse(request));
+        assertThat(response.plan()).contains("becomes the only member");
+        assertThat(response.writesResult()).isFalse();
+        assertThat(new RecoveryFiles(released).readSettings())
+                .isEqualTo(new RecoveryFiles.Settings("/wal", "/etc/cluster.pem", "", ""));
+    }
+
+    @Test
+    void releasedListOfDroppedCasIsEnforced() throws Exception {
+        var file = RESOURCES.resolve("257a48b1/cluster.pem");
+        var dropped = Files.copy(RESOURCES.resolve("3d4bf894/dropped-cas"), directory.resolve("dropped-cas"));
+        var now = ClusterCaFile.read(file).activeExpiry().minusSeconds(60);
+
+        assertThatThrownBy(() -> new MemberCertificates(file, dropped, "a", List.of(), Duration.ofHours(1), () -> now))
+                .hasMessageContaining("dropped CA 7bc8b554");
     }
 
     /// Runs each `$` line of the transcript on a released data directory and backup.
