@@ -14,10 +14,14 @@ import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Directories;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.recovery.RecoveryFiles;
 import dev.cetera.testkit.TestScope;
+import dev.cetera.tls.TestCa;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -64,7 +68,11 @@ class RecoverInteropTest {
                     () -> ctl.run("cluster status --user=root:secret --dial-timeout=3s")
                             .err()
                             .contains("has no quorum"));
-            assertThat(CTL.runOk(recover)).contains("(\"b\") is removed", "Nothing was changed");
+            eventually(
+                    "a plan in which both empty members respond",
+                    () -> CTL.run(recover)
+                            .out()
+                            .matches("(?s)(.*has no data){2}.*\\(\"b\"\\) is removed.*Nothing was changed.*"));
             CTL.runOk(recover + " --yes");
             awaitHealthyVoters(ctl.withFlags("--user=root:secret"), 3);
             assertThat(watch.toList()).as("the watch ends").isNotEmpty();
@@ -167,6 +175,73 @@ class RecoverInteropTest {
                 "the log names a rejected certificate",
                 () -> stranger.run("get key --command-timeout=1s").code() != 0
                         && first.logFrom(0).contains("CN=stranger"));
+    }
+
+    @Test
+    void quorumThatRejectsTheCertificatePreventsARecoveryAndOutlivesAForcedOne() throws Exception {
+        var ca = new TestCa(scope.directory(), "ca");
+        var spec = TestCa.CertificateSpec.of("member", "IP:127.0.0.1");
+        var valid = ca.sign("valid", spec);
+        var expired = ca.sign("expired", spec.expired());
+        var tls = new ClusterTls(ca.file(), valid.certificate(), valid.key());
+        var program = Program.underTest().withFlags("--peer-client-cert-auth");
+        var cluster = scope.closing(Cluster.withTls(tls, scope.directory(), 3)).start(Collections.nCopies(3, program));
+        var outsider = cluster.membersExcept(cluster.leader()).getFirst();
+        outsider.terminate();
+        long logStart = outsider.logLength();
+        outsider.launch(program, "--peer-cert-file=" + expired.certificate(), "--peer-key-file=" + expired.key());
+        eventually("it has opened its files", () -> outsider.logFrom(logStart).contains("restarting member"));
+
+        var recover = "cluster recover --yes --data-dir=" + outsider.dataDir();
+        assertThat(CTL.run(recover).err()).contains("3 of 3 voters may be running");
+        outsider.kill();
+        new RecoveryFiles(outsider.dataDir().resolve("member"))
+                .writeSettings(new RecoveryFiles.Settings(
+                        "", "", expired.certificate().toString(), expired.key().toString()));
+        assertThat(CTL.run(recover).err()).contains("3 of 3 voters may be running");
+
+        outsider.start(program, "--force-new-cluster");
+        for (var member : cluster.membersExcept(outsider)) {
+            eventually(
+                    "the split is reported", () -> member.get("/metrics").body().contains("cetera_split_peers 1"));
+            assertThat(member.logFrom(0)).contains("there are two clusters");
+            member.awaitHealthy(Cluster.WAIT_TIMEOUT);
+        }
+        var ctl = Ceteractl.forMember(cluster.membersExcept(outsider).getFirst())
+                .withFlags("--cacert=" + ca.file(), "--cert=" + valid.certificate(), "--key=" + valid.key());
+        assertThat(ctl.doctor("").messages("split-cluster")).hasSize(1);
+    }
+
+    @Test
+    void oneOfTwoSurvivorsRecoversAndTheOtherRejoinsAfterStartingTooEarly() throws Exception {
+        var program = Program.underTest();
+        var cluster = scope.closing(Cluster.of(scope.directory(), 4)).start(Collections.nCopies(4, program));
+        var _ = cluster.awaitConvergence();
+        cluster.member(2).kill();
+        cluster.member(3).kill();
+        var commands = cluster.running().stream()
+                .map(member -> CompletableFuture.supplyAsync(
+                        () -> CTL.run("cluster recover --yes --data-dir=" + member.dataDir() + BUMP),
+                        Thread.ofVirtual()::start))
+                .toList();
+        var results = commands.stream().map(CompletableFuture::join).toList();
+        assertThat(results)
+                .as("%s", results)
+                .filteredOn(result -> result.code() == 0)
+                .hasSize(1);
+        int chosen = results.getFirst().code() == 0 ? 0 : 1;
+        var survivor = cluster.member(chosen);
+        var other = cluster.member(1 - chosen);
+        assertThat(other.awaitExit()).isZero();
+
+        Directories.delete(other.dataDir());
+        var both = "--initial-cluster=" + survivor.name() + "=" + survivor.peerUrl() + "," + other.name() + "="
+                + other.peerUrl();
+        other.launch(program);
+        assertThat(other.awaitExit()).isZero();
+        Ceteractl.forMember(survivor).runOk("member add " + other.name() + " --peer-urls=" + other.peerUrl());
+        other.start(program, both, "--initial-cluster-state=existing");
+        assertThat(Ceteractl.forMember(other).runOk("put key value -w json")).contains("\"revision\":1000000002,");
     }
 
     /// Creates a cluster CA file, and returns the flag that names it.
