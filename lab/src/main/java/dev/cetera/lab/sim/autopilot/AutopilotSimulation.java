@@ -16,8 +16,9 @@ import java.util.stream.Stream;
 /// its addresses. [AutopilotInvariants] and [AutopilotClients] check safety throughout.
 ///
 /// When the faults end, every process must become a serving voter. The operator helps only where autopilot cannot know
-/// what to do, or a majority may have lost its data. Confined to one thread.
+/// what to do, or a majority may have lost its data. A [RecoveryDrill] ends the run. Confined to one thread.
 public final class AutopilotSimulation {
+    private static final String RECOVERED = "recovered";
     private static final int TRACE_TAIL_LINES = 150;
     private static final long RECOVERY_LIMIT = 120 * EventQueue.SECOND;
 
@@ -70,7 +71,11 @@ public final class AutopilotSimulation {
         world.trace.add("the faults end");
         faults.stop();
         operator.stop();
-        world.record(deployment, awaitRecovery());
+        var outcome = awaitRecovery();
+        world.record(deployment, outcome);
+        if (outcome.equals(RECOVERED) && deployment.isComplete()) {
+            new RecoveryDrill(world, deployment).run();
+        }
         return world.counts
                 .add("autopilot", "writes", deployment.clients.acknowledgedCount())
                 .report(world.trace.hash());
@@ -88,7 +93,7 @@ public final class AutopilotSimulation {
     /// Returns the outcome of the run.
     private String awaitRecovery() throws Exception {
         long sinceNanos = world.now();
-        var outcome = "recovered";
+        var outcome = RECOVERED;
         while (!isUndecidable() && !hasRecovered(sinceNanos)) {
             long waitedNanos = world.now() - sinceNanos;
             ReferenceLog.check(

@@ -27,7 +27,7 @@ class AutopilotSimulationTest {
         var events = """
                 WIPE BIT_FLIP WAL_LOST SET_ASIDE JOIN MEMBER_ADD MEMBER_REPLACE MEMBER_UPDATE MEMBER_PROMOTE MOVE_EMPTY
                 VOLUME_RETURNS FAILING_DISK FORCE_LEFT_ON RESTORE_ALL RESTORE_ONE RESTORE_STRAY ADDRESS_REUSED
-                NO_CREDENTIAL RECOVER
+                NO_CREDENTIAL RECOVER CONCURRENT_RECOVER RIVAL_RECOVERIES CRASH_IN_RECOVERY
                 """;
         for (var event : events.strip().split("\\s+", -1)) {
             assertThat(sum.count("autopilot", event)).as(event).isPositive();
