@@ -43,6 +43,7 @@ final class AutopilotRecovery {
     void recover(AutopilotProcess survivor) throws Exception {
         loseOthers(survivor);
         survivor.configure(survivor.flags().withForceNewCluster(false));
+        survivor.host.heal(); // a member with a full disk could not have accepted
         // Without a bound on the commit index, only the deletion of the file keeps the recovery from being repeated.
         new AcceptedRecovery(Long.MAX_VALUE, world.oneIn(3) ? 0 : REVISION_BUMP)
                 .write(survivor.host.disk(), Host.DATA.resolve("member"));
