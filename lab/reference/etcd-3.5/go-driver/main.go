@@ -1,0 +1,1 @@
+../../etcd-3.7/go-driver/main.go
