@@ -74,9 +74,16 @@ public final class Cluster implements AutoCloseable {
     /// As [#of], but peers and clients reach each member only through the proxies of `network`. Call [#registerIds]
     /// once the members are healthy.
     public static Cluster withProxies(Network network, Path root, int size, List<String> flags) throws IOException {
-        var cluster = new Cluster(root, flags);
+        return withProxies(network, root, size, flags, null);
+    }
+
+    /// As [#withProxies(Network,Path,int,List)], with TLS for clients unless `clientTls` is null.
+    public static Cluster withProxies(
+            Network network, Path root, int size, List<String> flags, @Nullable ClusterTls clientTls)
+            throws IOException {
+        var cluster = new Cluster(root, flags, clientTls);
         for (int i = 1; i <= size; i++) {
-            Member member = Member.create(root, "m" + i);
+            Member member = Member.create(root, "m" + i, clientTls);
             member.routeThroughProxies(network);
             cluster.members.add(member);
         }
@@ -219,7 +226,7 @@ public final class Cluster implements AutoCloseable {
 
     /// As [#addLearner(String,Member)], for a learner that peers reach only through a proxy of `network`.
     public Member addLearner(String name, Member via, Network network) throws IOException {
-        Member newMember = Member.create(root, name);
+        Member newMember = Member.create(root, name, clusterTls);
         newMember.routeThroughProxies(network);
         return add(newMember, via, true);
     }

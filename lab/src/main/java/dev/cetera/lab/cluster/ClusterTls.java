@@ -29,22 +29,32 @@ public record ClusterTls(Path caFile, Path certificate, Path key) {
 
     /// Generates temporary files with an RSA key of 2,048 bits, which is what kubeadm issues by default.
     public static ClusterTls generateRsa(Path directory) throws IOException {
+        return generate(directory, TrainingCertificates.RSA);
+    }
+
+    /// As [#generateRsa], with a P-256 key, whose handshakes take less CPU time.
+    public static ClusterTls generateEc(Path directory) throws IOException {
+        return generate(directory, TrainingCertificates.EC);
+    }
+
+    private static ClusterTls generate(Path directory, TrainingCertificates type) throws IOException {
         try {
             TrainingCertificates.generate(directory);
         } catch (GeneralSecurityException | OperatorCreationException e) {
             throw new IllegalStateException("cannot generate certificates", e);
         }
-        var type = TrainingCertificates.RSA;
         return new ClusterTls(TrainingCertificates.caFile(directory), type.certificate(directory), type.key(directory));
     }
 
-    /// Returns the TLS flags for a member.
-    List<String> flags() {
+    /// Returns the TLS flags for a member's client port.
+    List<String> clientFlags() {
         return List.of(
-                "--cert-file=" + certificate,
-                "--key-file=" + key,
-                "--trusted-ca-file=" + caFile,
-                "--client-cert-auth",
+                "--cert-file=" + certificate, "--key-file=" + key, "--trusted-ca-file=" + caFile, "--client-cert-auth");
+    }
+
+    /// Returns the TLS flags for a member's peer port.
+    List<String> peerFlags() {
+        return List.of(
                 "--peer-cert-file=" + certificate,
                 "--peer-key-file=" + key,
                 "--peer-trusted-ca-file=" + caFile,

@@ -49,6 +49,9 @@ public final class Member implements AutoCloseable {
 
     private int advertisedClientPort;
 
+    /// Whether peers connect without TLS even if clients use it. A peer proxy must read their requests.
+    private boolean plaintextPeers;
+
     /// The cluster flags passed at every start, in addition to the name and URLs.
     private List<String> bootstrapFlags;
 
@@ -99,6 +102,7 @@ public final class Member implements AutoCloseable {
     /// Routes peer and client traffic through proxies. Must be called before the first start. This class and
     /// [RawConnection] still connect directly.
     void routeThroughProxies(Network network) throws IOException {
+        plaintextPeers = true;
         advertisedPeerPort =
                 network.startPeerProxy(name, LoopbackPorts.reserve(), peerPort).listenPort();
         advertisedClientPort = network.startClientProxy(Cluster.CLIENTS, name, LoopbackPorts.reserve(), clientPort)
@@ -149,7 +153,11 @@ public final class Member implements AutoCloseable {
 
     /// Returns the advertised peer URL.
     public String peerUrl() {
-        return scheme() + advertisedPeerPort;
+        return peerScheme() + advertisedPeerPort;
+    }
+
+    private String peerScheme() {
+        return plaintextPeers ? "http://127.0.0.1:" : scheme();
     }
 
     private String scheme() {
@@ -209,10 +217,11 @@ public final class Member implements AutoCloseable {
                 "--data-dir=" + dataDir,
                 "--listen-client-urls=" + endpoint(),
                 "--advertise-client-urls=" + scheme() + advertisedClientPort,
-                "--listen-peer-urls=" + scheme() + peerPort,
+                "--listen-peer-urls=" + peerScheme() + peerPort,
                 "--initial-advertise-peer-urls=" + peerUrl()));
         if (clusterTls != null) {
-            command.addAll(clusterTls.flags());
+            command.addAll(clusterTls.clientFlags());
+            command.addAll(plaintextPeers ? List.of() : clusterTls.peerFlags());
         }
         command.addAll(bootstrapFlags);
         command.addAll(List.of(extraFlags));
@@ -278,7 +287,7 @@ public final class Member implements AutoCloseable {
 
     /// Suspends the process with SIGSTOP.
     public void suspend() throws IOException, InterruptedException {
-        signal("STOP");
+        Signals.send("STOP", pid());
         // One thread takes the signal and then stops the others, which serve requests until it has been scheduled.
         long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
         while (hasRunningThread()) {
@@ -306,17 +315,7 @@ public final class Member implements AutoCloseable {
 
     /// Resumes the process with SIGCONT after [#suspend].
     public void resume() throws IOException, InterruptedException {
-        signal("CONT");
-    }
-
-    private void signal(String signal) throws IOException, InterruptedException {
-        int exitCode = new ProcessBuilder("kill", "-" + signal, Long.toString(pid()))
-                .inheritIO()
-                .start()
-                .waitFor();
-        if (exitCode != 0) {
-            throw new IOException("kill -" + signal + " " + pid() + " ended with " + exitCode);
-        }
+        Signals.send("CONT", pid());
     }
 
     /// Waits for the process to exit and returns its exit code.
@@ -345,7 +344,7 @@ public final class Member implements AutoCloseable {
         String tail = logTail();
         if (isAlive()) {
             try {
-                signal("QUIT");
+                Signals.send("QUIT", pid());
             } catch (IOException e) {
                 return tail + "\n(no stacks: " + e + ")";
             } catch (InterruptedException e) {

@@ -67,11 +67,15 @@ public record Program(String name, List<String> command, Map<String, String> env
 
     /// As [#underTest()], but uses the AOT caches only if they exist. Training takes longer than a few starts save.
     public static Program underTestWithoutTraining() {
+        return localBuild().savingCpu();
+    }
+
+    /// Returns a copy with the options that [#underTest()] describes. Go etcd ignores them.
+    public Program savingCpu() {
         String userOptions = Objects.requireNonNullElse(System.getenv("CETERA_JAVA_OPTS"), "");
         String testOptions = "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining"
                 + " -XX:+UseSerialGC -XX:Tier3InvocationThreshold=1000 -XX:Tier3MinInvocationThreshold=500";
-        return localBuild()
-                .withoutWarmUp()
+        return withoutWarmUp()
                 .withEnvironment(Map.of("CETERA_JAVA_OPTS", testOptions + " -XX:-VerifySharedSpaces " + userOptions));
     }
 

@@ -1,6 +1,8 @@
 package dev.cetera.lab.cluster;
 
 import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.AuthGrpc;
+import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.ClusterGrpc;
 import dev.cetera.api.etcdserverpb.HashKVRequest;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
@@ -14,14 +16,17 @@ import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.api.mvccpb.KeyValue;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import java.net.URI;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +42,7 @@ public final class RawConnection implements AutoCloseable {
     private static final int PAGE_SIZE = 5000;
 
     private final ManagedChannel channel;
+    private volatile @Nullable Function<Duration, String> maintenanceLogin;
 
     public RawConnection(Member member) {
         URI endpoint = URI.create(member.endpoint());
@@ -56,8 +62,27 @@ public final class RawConnection implements AutoCloseable {
         return KVGrpc.newBlockingStub(channelWithoutBackoff()).withDeadlineAfter(deadline);
     }
 
+    /// Makes [#maintenance] log in at `voter` for each stub, so that the lifetime of tokens does not matter.
+    public void setMaintenanceUser(RawConnection voter, String user, String password) {
+        var request = AuthenticateRequest.newBuilder()
+                .setName(user)
+                .setPassword(password)
+                .build();
+        maintenanceLogin = deadline -> AuthGrpc.newBlockingStub(voter.channel)
+                .withDeadlineAfter(deadline)
+                .authenticate(request)
+                .getToken();
+    }
+
     public MaintenanceGrpc.MaintenanceBlockingStub maintenance(Duration deadline) {
-        return MaintenanceGrpc.newBlockingStub(channelWithoutBackoff()).withDeadlineAfter(deadline);
+        var stub = MaintenanceGrpc.newBlockingStub(channelWithoutBackoff()).withDeadlineAfter(deadline);
+        var login = maintenanceLogin;
+        if (login == null) {
+            return stub;
+        }
+        var headers = new Metadata();
+        headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), login.apply(deadline));
+        return stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
     public ClusterGrpc.ClusterBlockingStub cluster(Duration deadline) {

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /// The conditions of the links between named endpoints. Initially no link has faults.
 ///
@@ -29,7 +30,21 @@ public final class Network implements AutoCloseable {
     private final Set<ProxyConnection> connections = new HashSet<>();
     private final List<Proxy> proxies = new ArrayList<>();
     private final Map<String, Integer> snapshotsTo = new HashMap<>();
+    private final Supplier<Thread.Builder> threads;
     private int abortedSnapshots;
+
+    /// Creates a network that forwards on virtual threads.
+    public Network() {
+        this(Thread::ofVirtual);
+    }
+
+    public Network(Supplier<Thread.Builder> threads) {
+        this.threads = threads;
+    }
+
+    Thread.Builder threads() {
+        return threads.get();
+    }
 
     /// Registers `name` for the member whose hexadecimal ID is `memberId`.
     public void register(String memberId, String name) {

@@ -53,8 +53,8 @@ final class Pipe {
         this.direction = direction;
         this.inspectsRequests =
                 direction == Direction.REQUESTS && proxyConnection.from().equals(Network.UNKNOWN);
-        this.reader = Thread.ofVirtual().name("read " + direction).unstarted(this::read);
-        this.writer = Thread.ofVirtual().name("write " + direction).unstarted(this::write);
+        this.reader = network.threads().name("read " + direction).unstarted(this::read);
+        this.writer = network.threads().name("write " + direction).unstarted(this::write);
     }
 
     void start() {

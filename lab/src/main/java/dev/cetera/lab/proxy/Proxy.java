@@ -29,7 +29,7 @@ public final class Proxy implements AutoCloseable {
     }
 
     void open() {
-        Thread.ofVirtual().name("proxy of " + to).start(this::acceptLoop);
+        network.threads().name("proxy of " + to).start(this::acceptLoop);
     }
 
     private void acceptLoop() {
@@ -40,7 +40,7 @@ public final class Proxy implements AutoCloseable {
             } catch (IOException e) {
                 return;
             }
-            Thread.ofVirtual().name("connection to " + to).start(() -> connect(clientSocket));
+            network.threads().name("connection to " + to).start(() -> connect(clientSocket));
         }
     }
 
