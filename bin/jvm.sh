@@ -100,6 +100,12 @@ jvm_options() {
       case ${2:-} in
         sim) jvm+=(-XX:+UseParallelGC -XX:MaxRAMPercentage=50) ;;
         campaign) jvm+=(-XX:+UseSerialGC -Xmx2g) ;;
+        # Hundreds of clients that make few calls each: C2 would cost more than it saves. They start platform threads,
+        # which blocks the carrier of a virtual thread on a busy machine.
+        failover)
+          jvm+=(-XX:+UseSerialGC -Xms256m -Xmx2g -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m
+            -Djdk.virtualThreadScheduler.parallelism=16)
+          ;;
         # The hot classes of a server, with its collector: barriers cost, too.
         micro) jvm+=(-XX:+UseG1GC -Xmx1500m) ;;
         # What a hundred long lists bring waits in Netty's buffers.

@@ -65,7 +65,6 @@
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <!-- The lab is a test program throughout: its main code waits and fails as tests do. -->

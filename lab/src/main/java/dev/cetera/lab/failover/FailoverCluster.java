@@ -1,6 +1,7 @@
 package dev.cetera.lab.failover;
 
 import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
@@ -9,6 +10,7 @@ import dev.cetera.lab.proxy.Network;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -18,18 +20,45 @@ import org.jspecify.annotations.Nullable;
 
 /// Members whose peer links run through proxies, and whose syncs `strace` can delay. Confined to one thread.
 public final class FailoverCluster implements AutoCloseable {
-    private final Network network = new Network();
+    /// On virtual threads, heartbeats would wait for a carrier behind the clients in this JVM.
+    private final Network network = new Network(() -> Thread.ofPlatform().daemon());
+
     private final Cluster cluster;
     private @Nullable Process tracer;
+    private @Nullable Member paused;
+
+    /// The members that a rolling restart has yet to stop.
+    private List<Member> toRestart = List.of();
+
+    /// When the last process that a fault ended had exited.
+    private long exitNanos;
+
+    /// Starts a member whose process exited at `exitNanos`.
+    interface Restarter {
+        void restart(Member member, long exitNanos) throws IOException, InterruptedException;
+    }
 
     /// Creates three members, which [#start] starts.
     public FailoverCluster(Path root) throws IOException {
-        cluster = Cluster.withProxies(network, root, 3, List.of());
+        this(root, 3, List.of(), null);
+    }
+
+    FailoverCluster(Path root, int voters, List<String> flags, @Nullable ClusterTls clientTls) throws IOException {
+        cluster = Cluster.withProxies(network, root, voters, flags, clientTls);
     }
 
     public Cluster start(List<Program> programs) throws IOException {
         cluster.start(programs).registerIds(network);
         return cluster;
+    }
+
+    Cluster cluster() {
+        return cluster;
+    }
+
+    void addLearner(Program program) throws IOException, InterruptedException {
+        cluster.addLearner("learner", cluster.leader(), network).start(program);
+        cluster.registerIds(network);
     }
 
     /// Returns the member that a fault would hit now.
@@ -59,9 +88,6 @@ public final class FailoverCluster implements AutoCloseable {
                     .map(line -> line.split("=", 2))
                     .takeWhile(fields -> fields.length == 2)
                     .forEach(fields -> figures.put(fields[0], Long.parseLong(fields[1])));
-            if (tracer != null && !tracer.isAlive()) {
-                throw new IOException("strace cannot attach to a member; it needs root");
-            }
             heal();
             if (client.waitFor() != 0) {
                 throw new IOException(fault + ": go-failover failed; the reason is on standard error");
@@ -77,40 +103,89 @@ public final class FailoverCluster implements AutoCloseable {
             case LEADER_KILLED -> victim.kill();
             case LEADER_STOPPED -> victim.terminate();
             case FOLLOWER_LINK_CUT -> cut(victim, cluster.leader());
-            case LEADER_HOST_LOST, FOLLOWER_ISOLATED, LEADER_ISOLATED ->
-                cluster.membersExcept(victim).forEach(other -> cut(victim, other));
+            case LEADER_HOST_LOST, FOLLOWER_ISOLATED, LEADER_ISOLATED -> setPeerLinks(victim, Conditions.SILENT);
             case FOLLOWER_DISK_HUNG, LEADER_DISK_HUNG -> delaySyncs(victim, "600s");
             case FOLLOWER_DISK_SLOW, LEADER_DISK_SLOW -> delaySyncs(victim, "400ms");
+            case LEADER_BACKEND_HUNG ->
+                delaySyncs(
+                        victim,
+                        "600s",
+                        "--trace-path="
+                                + victim.dataDir().resolve("member/snap/db").toRealPath());
+            case FOLLOWER_LINK_SLOW ->
+                setPeerLinks(
+                        victim, Conditions.HEALTHY.withDelay(200_000_000, 0).withRate(100_000));
+            case LEADER_PAUSED -> {
+                victim.suspend();
+                paused = victim;
+            }
+            case QUORUM_LOST -> cluster.members().forEach(member -> setPeerLinks(member, Conditions.SILENT));
+            case ROLLING_RESTART -> {
+                victim.terminate();
+                toRestart = cluster.membersExcept(victim);
+            }
         }
+        exitNanos = System.nanoTime();
+    }
+
+    private void setPeerLinks(Member member, Conditions conditions) {
+        cluster.membersExcept(member).forEach(other -> network.setBetween(member.name(), other.name(), conditions));
     }
 
     private void cut(Member first, Member second) {
         network.setBetween(first.name(), second.name(), Conditions.SILENT);
     }
 
-    private void delaySyncs(Member member, String delay) throws IOException {
-        tracer = new ProcessBuilder(
-                        "strace",
-                        "--quiet=all",
-                        "--follow-forks",
-                        "--output=/dev/null",
-                        "--trace=fsync,fdatasync",
-                        "--inject=fsync,fdatasync:delay_enter=" + delay,
-                        "--attach=" + member.pid())
-                .redirectError(Redirect.INHERIT)
-                .start();
+    private void delaySyncs(Member member, String delay, String... options) throws IOException {
+        var command = new ArrayList<>(List.of(
+                "strace",
+                "--quiet=all",
+                "--follow-forks",
+                "--output=/dev/null",
+                "--trace=fsync,fdatasync",
+                "--inject=fsync,fdatasync:delay_enter=" + delay,
+                "--attach=" + member.pid()));
+        command.addAll(List.of(options));
+        var strace = new ProcessBuilder(command).redirectError(Redirect.INHERIT).start();
+        tracer = strace;
+        var status = Path.of("/proc/" + member.pid() + "/status");
+        cluster.eventually(
+                "strace has attached",
+                () -> !strace.isAlive() || !Files.readString(status).contains("TracerPid:\t0"));
+        if (!strace.isAlive()) {
+            throw new IOException("strace cannot attach to a member; it needs root");
+        }
     }
 
     /// Ends the fault, and waits until all members are healthy.
     public void heal() throws IOException {
+        try {
+            heal((member, _) -> member.launch(member.program()));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted while ending a fault", e);
+        }
+    }
+
+    void heal(Restarter restarter) throws IOException, InterruptedException {
+        if (paused != null) {
+            paused.resume();
+            paused = null;
+        }
         stopTracer();
         network.heal();
         for (var member : cluster.members()) {
             if (!member.isAlive()) {
-                member.launch(member.program());
+                restarter.restart(member, exitNanos);
             }
         }
         cluster.members().forEach(member -> member.awaitHealthy(Cluster.WAIT_TIMEOUT));
+        for (var member : toRestart) {
+            member.terminate();
+            restarter.restart(member, System.nanoTime());
+            member.awaitHealthy(Cluster.WAIT_TIMEOUT);
+        }
+        toRestart = List.of();
     }
 
     /// Ends a delay of syncs, for which the exit of a killed member also waits.

@@ -9,6 +9,7 @@ import dev.cetera.lab.stats.Figures.Figure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -19,6 +20,7 @@ import picocli.CommandLine.Option;
 /// The `bin/lab failover` command. Confined to the main thread.
 @Command(
         name = "failover",
+        subcommands = CheckCommand.class,
         sortOptions = false,
         description = "Measures what etcd's Go client notices when one of three members fails. Needs root and strace.",
         mixinStandardHelpOptions = true)
@@ -26,8 +28,9 @@ public final class FailoverCommand implements Callable<Integer> {
     @Mixin
     private ServerOptions servers = new ServerOptions();
 
-    @Option(names = "--faults", split = ",", description = "Of: ${COMPLETION-CANDIDATES} (default: all).")
-    private MemberFault[] faults = MemberFault.values();
+    @Option(names = "--faults", split = ",", description = "Of: ${COMPLETION-CANDIDATES} (default: the first ten).")
+    private MemberFault[] faults = EnumSet.range(MemberFault.LEADER_KILLED, MemberFault.LEADER_DISK_SLOW)
+            .toArray(MemberFault[]::new);
 
     @Option(names = "--runs", description = "Runs of each fault (default: ${DEFAULT-VALUE}).")
     private int runs = 3;

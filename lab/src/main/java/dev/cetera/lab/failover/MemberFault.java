@@ -1,8 +1,7 @@
 package dev.cetera.lab.failover;
 
-import java.util.Locale;
 
-/// A fault of one of three members.
+/// A fault that starts at one member, the victim.
 public enum MemberFault {
     LEADER_KILLED,
     /// The leader is silent, and the client has only the other endpoints.
@@ -17,14 +16,28 @@ public enum MemberFault {
     LEADER_DISK_HUNG,
     /// Each sync takes 400 ms.
     FOLLOWER_DISK_SLOW,
-    LEADER_DISK_SLOW;
+    LEADER_DISK_SLOW,
+    /// Syncs of the backend hang, and those of the WAL do not.
+    LEADER_BACKEND_HUNG,
+    /// A follower's links have a round trip of 400 ms, and carry 100 KB/s for each connection.
+    FOLLOWER_LINK_SLOW,
+    /// The leader gets SIGSTOP.
+    LEADER_PAUSED,
+    /// No member reaches another.
+    QUORUM_LOST,
+    /// The leader gets SIGTERM. Once it is back, each other member is restarted in turn.
+    ROLLING_RESTART;
+
+    boolean needsPeer() {
+        return !hitsLeader() || this == LEADER_HOST_LOST || this == LEADER_ISOLATED;
+    }
 
     boolean hitsLeader() {
-        return name().startsWith("LEADER");
+        return name().startsWith("LEADER") || this == ROLLING_RESTART;
     }
 
     @Override
     public String toString() {
-        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        return Labels.of(this);
     }
 }

@@ -1,4 +1,5 @@
-/// Measures what etcd's Go client notices when one member fails. Start at [FailoverCommand].
+/// Shows what clients notice of a fault. [FailoverCommand] measures times for etcd's Go client, and [CheckCommand]
+/// compares the outcomes for many clients with those that etcd gives them.
 @NullMarked
 package dev.cetera.lab.failover;
 

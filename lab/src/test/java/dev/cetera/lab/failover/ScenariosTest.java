@@ -1,0 +1,59 @@
+package dev.cetera.lab.failover;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.lab.failover.Scenario.Auth;
+import dev.cetera.lab.failover.Scenario.Length;
+import dev.cetera.lab.failover.Scenario.Tokens;
+import dev.cetera.lab.failover.Scenario.Variant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class ScenariosTest {
+    @Test
+    void setCoversEveryPairOfCompatibleValues() {
+        var missing = pairs(Scenarios.ALL);
+        missing.removeAll(pairs(Scenarios.COVERING_SET));
+        assertThat(missing).isEmpty();
+    }
+
+    @Test
+    void everyValueOccurs() {
+        assertThat(pairs(Scenarios.COVERING_SET).stream()
+                        .flatMap(List::stream)
+                        .distinct()
+                        .toList())
+                .contains(1, 2, 3, 5)
+                .containsAll(Stream.<Object[]>of(
+                                Variant.values(),
+                                Auth.values(),
+                                Tokens.values(),
+                                MemberFault.values(),
+                                Length.values(),
+                                Route.ClientKind.values(),
+                                Route.PathKind.values())
+                        .flatMap(Stream::of)
+                        .toList());
+    }
+
+    @Test
+    void setHasTheSmallestPossibleSize() {
+        assertThat(Scenarios.COVERING_SET).hasSize(MemberFault.values().length * Auth.values().length);
+    }
+
+    private static Set<List<Object>> pairs(List<Scenario> scenarios) {
+        var pairs = new HashSet<List<Object>>();
+        for (var scenario : scenarios) {
+            var values = new HashSet<>(scenario.values());
+            for (var route : scenario.routes()) {
+                pairs.add(List.of(route.client(), route.path()));
+                values.addAll(List.of(route.client(), route.path()));
+            }
+            scenario.values().forEach(first -> values.forEach(second -> pairs.add(List.of(first, second))));
+        }
+        return pairs;
+    }
+}
