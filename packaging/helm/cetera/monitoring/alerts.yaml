@@ -184,6 +184,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has a slow or hung disk.'
           runbook_url: docs/failover.md#finding-the-fault
+      - alert: CeteraMemberStalled
+        expr: cetera_failover_stalled{job=~".+"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} makes no entries durable, and does not count towards the quorum.'
+          runbook_url: docs/failover.md#finding-the-fault
       - alert: CeteraLinkCut
         expr: cetera_failover_cut_link{job=~".+"} == 1
         for: 2m

@@ -1,5 +1,7 @@
 package dev.cetera.ctl.doctor;
 
+import dev.cetera.api.ceterapb.ClusterStatusResponse;
+import dev.cetera.api.ceterapb.MemberStatus;
 import dev.cetera.api.etcdserverpb.Member;
 import dev.cetera.ctl.doctor.MemberState.Sample;
 import java.util.List;
@@ -63,8 +65,24 @@ final class AvailabilityChecks {
                     Severity.WARNING,
                     Check.SLOW_DISK,
                     member.name(),
-                    "its WAL writes now take over 200 ms, or hang",
+                    "its WAL writes now take over 200 ms, or a disk hangs",
                     StorageChecks.SLOW_DISK_REMEDY);
+        }
+    }
+
+    /// Reports the voters that respond, but by the cluster's own assessment do not count towards the quorum.
+    static void checkStalledMembers(ClusterStatusResponse status, Findings findings) {
+        for (var member : status.getMembersList()) {
+            if (member.getHealth() == MemberStatus.Health.LAGGING
+                    && member.getFaultsCount() > 0
+                    && member.getRole() != MemberStatus.Role.LEARNER) {
+                findings.add(
+                        status.getHasQuorum() ? findings.unsafeWithTarget() : Severity.UNSAFE,
+                        Check.MEMBER_STALLED,
+                        member.getName(),
+                        "does not count towards the quorum: it is " + String.join(", and ", member.getFaultsList()),
+                        "ceteractl cluster status  # stop no other member before this one is repaired");
+            }
         }
     }
 

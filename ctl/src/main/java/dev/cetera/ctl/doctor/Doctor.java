@@ -43,6 +43,7 @@ public final class Doctor {
             if (!members.reachable().isEmpty()) {
                 var status = clusterStatus(client, members.reachable());
                 AutopilotCheck.run(status, findings);
+                AvailabilityChecks.checkStalledMembers(status, findings);
                 ClusterCaCheck.run(status, Instant.now(), findings);
                 CertificateCheck.checkClients(status.getClientCertificates(), Instant.now(), findings);
                 var hashes = HashCheck.run(client, members.reachable(), findings);

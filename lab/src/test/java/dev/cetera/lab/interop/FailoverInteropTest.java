@@ -65,6 +65,8 @@ class FailoverInteropTest {
         assertServes(api, "hanging-");
         awaitStatus(cluster, victim, "is on a slow or hung disk");
         awaitStatus(cluster, cluster.leader(), "tolerates 0 failures");
+        assertThat(Ceteractl.forMember(cluster.leader()).doctor("").messages("member-stalled"))
+                .hasSize(1);
         // A rolling restart stops the next member only while all are ready.
         for (int round = 0; round < 3; round++) {
             assertServes(api, "hung-" + round + "-");

@@ -443,3 +443,19 @@ tests:
     input_series:
       - {series: 'cetera_split_peers{job="db",instance="a"}', values: 1x5 0x5}
     alert_rule_test: [{alertname: CeteraClusterSplit, eval_time: 10m, exp_alerts: []}]
+
+  - interval: 1m
+    input_series:
+      - {series: 'cetera_failover_stalled{job="db",instance="a"}', values: 1x10}
+    alert_rule_test:
+      - alertname: CeteraMemberStalled
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: db, instance: a}
+            exp_annotations:
+              summary: a makes no entries durable, and does not count towards the quorum.
+              runbook_url: docs/failover.md#finding-the-fault
+  - interval: 1m
+    input_series:
+      - {series: 'cetera_failover_stalled{job="db",instance="a"}', values: 0x9 1}
+    alert_rule_test: [{alertname: CeteraMemberStalled, eval_time: 10m, exp_alerts: []}]

@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A real removal was committed before the notice. So a notice is refuted if a quorum confirms a read index after it,
 /// and this member is still listed at that index. Otherwise the member stops. Until then it wins no election, so
-/// members
-/// that return after a recovery do not form a second cluster.
+/// members that return after a recovery do not form a second cluster.
 ///
 /// Thread-safe. Time is counted in ticks, so a pause of the process does not use it up.
 final class RemovalNotices {

@@ -68,6 +68,7 @@ class AlertDurationInteropTest {
                 "cetera_limit_used{job='etcd',limit='max-keys'} 95 5",
                 "cetera_limit_max{job='etcd',limit='max-keys'} 100 100");
         cases.addLastingFault("CeteraLimitRefusing", "cetera_limit_refusals_total{job='etcd'} 1+1 466");
+        cases.addLastingFault("CeteraMemberStalled", "cetera_failover_stalled{job='etcd'} 1 0");
         cases.addLastingFault("CeteraDiskStalled", "cetera_failover_slow_disk{job='etcd'} 1 0");
         cases.addLastingFault("CeteraLinkCut", "cetera_failover_cut_link{job='etcd'} 1 0");
         cases.addLastingFault("CeteraLimitsFileInvalid", "cetera_limits_file_valid{job='etcd'} 0 1");
