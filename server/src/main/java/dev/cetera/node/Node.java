@@ -60,7 +60,8 @@ import org.jspecify.annotations.Nullable;
 /// have no revision (member list, alarm, defragment) need no header. The inner headers of a transaction are complete.
 ///
 /// **Deadlines.** A proposal or linearizable read fails with `TIMED_OUT` after the member's own request timeout.
-/// Operations still pending when the member closes fail with `STOPPED`.
+/// A read behind unconfirmed ones waits up to twice as long. Operations still pending when the member closes
+/// fail with `STOPPED`.
 ///
 /// Thread-safe.
 public interface Node extends PeerRequestHandler {

@@ -14,7 +14,7 @@ final class ReadProbes {
 
     /// The deadline of a probe. A member times out a read at its next sweep after five seconds plus two election
     /// timeouts, and its clock may be slow.
-    private static final long PROBE_TIMEOUT = 8 * EventQueue.SECOND;
+    private static final long PROBE_TIMEOUT = 15 * EventQueue.SECOND;
 
     private final EventQueue eventQueue;
     private final Trace trace;

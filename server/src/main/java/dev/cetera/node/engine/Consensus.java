@@ -57,7 +57,7 @@ public final class Consensus implements Leadership {
 
     @Override
     public void awaitCommitted(Callback<Long> callback) {
-        if (reads.await(callback, time.nanos() + timeoutNanos)) {
+        if (reads.await(callback, reads.deadline(time.nanos(), timeoutNanos))) {
             loops.raft(new RaftLoop.Input.ReadRound());
         }
     }

@@ -66,6 +66,10 @@ public final class LinearizableReads {
             new PriorityQueue<>(Comparator.comparingLong(ConfirmedRound::index));
     private long appliedIndex;
     private int pendingCount;
+
+    /// When the batch of reads that etcd would have in flight times out.
+    private long batchDeadlineNanos;
+
     private boolean closed;
 
     /// Creates the tracker.
@@ -80,6 +84,16 @@ public final class LinearizableReads {
     /// [#requestReadIndex] to be called.
     public boolean await(Callback<Long> callback, long deadlineNanos) {
         return register(new Waiter(callback, deadlineNanos, true), MAX_WAITING);
+    }
+
+    /// Returns the deadline of a new read. etcd confirms one batch at a time, so a read first waits until the batch in
+    /// flight has timed out. A client with few attempts would give up sooner without that.
+    public synchronized long deadline(long nowNanos, long timeoutNanos) {
+        boolean isIdle = inFlight.isEmpty() && nextRoundReaders.isEmpty();
+        if (isIdle || nowNanos - batchDeadlineNanos >= 0) {
+            batchDeadlineNanos = nowNanos + timeoutNanos;
+        }
+        return isIdle ? batchDeadlineNanos : batchDeadlineNanos + timeoutNanos;
     }
 
     /// Like [#await], but completes as soon as the read index is confirmed, applied or not.
