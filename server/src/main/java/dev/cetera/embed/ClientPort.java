@@ -143,11 +143,7 @@ final class ClientPort implements AutoCloseable {
                 metrics.v2,
                 TimeSource.system(),
                 member.interceptor()));
-        node.availability().addListener(() -> {
-            if (node.availability().shouldClientsMove()) {
-                port.requestReconnects();
-            }
-        });
+        node.availability().addListener(port::requestReconnects);
         var router = OpsRoutes.forClientPort(node, metrics, onLogLevelChange);
         port.serve(registry, config.profiling() == Profiling.SERVED ? OpsRoutes.withPprof(router) : router);
     }

@@ -58,7 +58,7 @@ public final class Availability {
         public static final long NO_TIMEOUT = Long.MAX_VALUE;
     }
 
-    private record HeldCall(long dueNanos, Runnable start, Runnable refuse) {}
+    private record HeldCall(long sinceNanos, long delayNanos, Runnable start, Runnable refuse) {}
 
     private final TimeSource time;
     private final long requestTimeoutNanos;
@@ -87,8 +87,9 @@ public final class Availability {
         return state;
     }
 
-    public boolean isUnavailable() {
-        return state.reason() != null;
+    /// Returns whether this member cannot serve, and another may.
+    public boolean isRedirecting() {
+        return state.reason() != null && peers.mayServe();
     }
 
     public Peers peers() {
@@ -99,15 +100,10 @@ public final class Availability {
         peers = known;
     }
 
-    /// Returns whether clients should move their streams and connections, because another member may serve them.
-    public boolean shouldClientsMove() {
-        return isUnavailable() && peers.mayServe();
-    }
-
     /// Returns whether a call that requires a leader is refused as safe to repeat, and counts that. A call that keeps
     /// coming back has no other member, and its caller wants to learn promptly that there is no leader.
     public synchronized boolean redirectsWithoutLeader(Attempt attempt) {
-        boolean redirects = shouldClientsMove()
+        boolean redirects = isRedirecting()
                 && attempt.timeoutNanos() > LEADER_SEARCH_NANOS
                 && retries.record(attempt, time.nanos(), _ -> 0) < LEADER_SEARCH_NANOS;
         if (redirects) {
@@ -133,7 +129,7 @@ public final class Availability {
         return Math.clamp(ageNanos / 2, paceNanos, requestTimeoutNanos / 5 * 6);
     }
 
-    /// Runs exactly one of the two actions: `start` once the member serves, or `refuse` once it is known not to.
+    /// Runs exactly one of the two actions: `refuse` if the member redirects, and otherwise `start`.
     public void hold(Runnable start, Runnable refuse) {
         holdFor(paceNanos, start, refuse);
     }
@@ -141,7 +137,7 @@ public final class Availability {
     private void holdFor(long nanos, Runnable start, Runnable refuse) {
         synchronized (this) {
             if (state != State.SERVING && !isClosed && held.size() < MAX_HELD) {
-                held.add(new HeldCall(time.nanos() + nanos, start, refuse));
+                held.add(new HeldCall(time.nanos(), nanos, start, refuse));
                 return;
             }
         }
@@ -153,7 +149,7 @@ public final class Availability {
         refusals.increment();
     }
 
-    /// Adds a listener that runs at each tick while the member is unavailable.
+    /// Adds a listener that runs at each tick while the member redirects.
     public synchronized void addListener(Runnable listener) {
         listeners.add(listener);
     }
@@ -184,28 +180,38 @@ public final class Availability {
             held.clear();
             retries.clear();
         }
-        for (var call : calls) {
-            try {
-                executor.execute(call.start());
-            } catch (RejectedExecutionException _) {
-                call.refuse().run();
-            }
+        calls.forEach(this::start);
+    }
+
+    private void start(HeldCall call) {
+        try {
+            executor.execute(call.start());
+        } catch (RejectedExecutionException _) {
+            call.refuse().run();
         }
     }
 
-    /// Refuses the calls that are due, and notifies the listeners.
+    /// Refuses the calls that are due, and notifies the listeners. If no member serves, calls are held only for the
+    /// time of an election, and then wait as they do with etcd.
     public void tick(long nowNanos) {
         var due = new ArrayList<Runnable>();
         synchronized (this) {
-            if (!isUnavailable()) {
-                return;
+            if (isRedirecting()) {
+                takeHeld(call -> nowNanos - call.sinceNanos() >= call.delayNanos())
+                        .forEach(call -> due.add(call.refuse()));
+                refusals.add(due.size());
+                due.addAll(listeners);
+            } else if (state.reason() != null) {
+                takeHeld(call -> nowNanos - call.sinceNanos() >= requestTimeoutNanos / 3)
+                        .forEach(call -> due.add(() -> start(call)));
             }
-            Predicate<HeldCall> isDue = call -> nowNanos - call.dueNanos() >= 0;
-            held.stream().filter(isDue).forEach(call -> due.add(call.refuse()));
-            held.removeIf(isDue);
-            refusals.add(due.size());
-            due.addAll(listeners);
         }
         due.forEach(Runnable::run);
+    }
+
+    private List<HeldCall> takeHeld(Predicate<HeldCall> isDue) {
+        var taken = held.stream().filter(isDue).toList();
+        held.removeIf(isDue);
+        return taken;
     }
 }

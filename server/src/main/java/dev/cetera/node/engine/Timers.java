@@ -54,6 +54,7 @@ public final class Timers {
         components.removalHandler.check(now, state.status().role() == Role.LEADER);
         components.tasks.tick(now);
         state.health().tick();
+        components.failover.survey().tick(components.failover.availability().state(), state.membership(), now);
         components.failover.availability().tick(now); // last, so that a stream that requires a leader gets etcd's error
     }
 

@@ -59,7 +59,12 @@ public final class Failover {
         this.metrics = environment.metrics().failover;
         this.isFitToLead = isFitToLead;
         this.health = health;
-        this.monitor = new HealthMonitor(self, thresholds, environment, backend);
+        this.monitor = new HealthMonitor(
+                self,
+                thresholds,
+                environment,
+                backend,
+                new PeerSurvey(self, environment.peers(), config.electionNanos()));
         this.handoverPolicy = new HandoverPolicy(isEnabled, monitor, thresholds, metrics.handovers);
         this.availability =
                 new Availability(time, config.requestTimeoutNanos(), environment.readExecutor(), metrics.refusedCalls);
@@ -73,6 +78,10 @@ public final class Failover {
 
     public Availability availability() {
         return availability;
+    }
+
+    public PeerSurvey survey() {
+        return monitor.survey;
     }
 
     public WalBarrier barrier() {
@@ -155,19 +164,23 @@ public final class Failover {
 
     private void updateAvailability(Raft raft) {
         var next = monitor.updateState(raft);
+        var previous = availability.state();
+        boolean wasRedirecting = availability.isRedirecting();
         if (next.reason() != null) {
             availability.setPeers(monitor.peers(raft));
         }
-        if (next == availability.state()) {
+        if (next != previous) {
+            availability.set(next);
+        }
+        if (availability.isRedirecting() == wasRedirecting) {
             return;
         }
-        if (next.reason() != null) {
-            LOG.warning("this member redirects clients to others, because " + next.reason());
-        } else if (availability.isUnavailable()) {
+        if (wasRedirecting) {
             LOG.info("this member no longer redirects clients");
+        } else {
+            LOG.warning("this member redirects clients to others, because " + next.reason());
         }
-        metrics.unavailable.set(next.reason() == null ? 0 : 1);
-        availability.set(next);
+        metrics.unavailable.set(wasRedirecting ? 0 : 1);
         publish(raft);
     }
 
@@ -194,7 +207,7 @@ public final class Failover {
 
     private void publish(Raft raft) {
         var before = health.current().faults();
-        var assessment = monitor.assess(raft, availability.state() == State.NO_QUORUM);
+        var assessment = monitor.assess(raft, availability.state() == State.NO_QUORUM && availability.isRedirecting());
         health.publish(assessment);
         metrics.slowDisk.set(monitor.hasSlowDisk() ? 1 : 0);
         metrics.stalled.set(assessment.durability() == Assessment.Verdict.FAIL ? 1 : 0);

@@ -25,6 +25,7 @@ final class HealthMonitor {
     final DiskMonitor wal;
     final BackendMonitor backend;
     final Successors successors;
+    final PeerSurvey survey;
 
     private final long self;
     private final Thresholds thresholds;
@@ -48,7 +49,13 @@ final class HealthMonitor {
     private long applyLagTicks;
     private volatile long leaderCommit;
 
-    HealthMonitor(long self, Thresholds thresholds, NodeEnvironment environment, BackendState backendState) {
+    HealthMonitor(
+            long self,
+            Thresholds thresholds,
+            NodeEnvironment environment,
+            BackendState backendState,
+            PeerSurvey survey) {
+        this.survey = survey;
         this.self = self;
         this.thresholds = thresholds;
         this.transport = environment.transport();
@@ -111,8 +118,18 @@ final class HealthMonitor {
     }
 
     Availability.Peers peers(Raft raft) {
+        boolean isAnyServing = links.peers().stream().anyMatch(id -> survey.resultOf(id) == PeerSurvey.Result.SERVING);
         return new Availability.Peers(
-                isQuorum(raft, links::mayServe), links.peers().stream().allMatch(transport::supportsFailover));
+                isAnyServing || isQuorum(raft, this::mayServe),
+                links.peers().stream().allMatch(transport::supportsFailover));
+    }
+
+    private boolean mayServe(long member) {
+        var report = links.report(member);
+        return member != self
+                && !links.hasExited(member)
+                && survey.resultOf(member) != PeerSurvey.Result.NOT_SERVING
+                && (report == null || report.isServing());
     }
 
     /// The silence of a peer that sends no reports means nothing.

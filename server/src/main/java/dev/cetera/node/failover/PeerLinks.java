@@ -36,6 +36,8 @@ final class PeerLinks {
         /// Whether the peer's process seems to be gone.
         boolean isDown;
 
+        boolean wasUpWhenRefused;
+
         /// At the leader: the ticks for which the peer has lacked entries and acknowledged none.
         final StallCounter unacknowledged = new StallCounter();
 
@@ -96,6 +98,8 @@ final class PeerLinks {
         var link = links.get(peer);
         if (link != null) {
             link.isDown = true;
+            // A follower hears nothing from another that sends no reports.
+            link.wasUpWhenRefused = link.report == null || now - link.heard < 2L * timeoutTicks;
         }
     }
 
@@ -151,11 +155,10 @@ final class PeerLinks {
         return link == null ? 0 : link.unacknowledged.ticks();
     }
 
-    /// Returns false if the peer's process seems to be gone, or it reports that it does not serve.
-    boolean mayServe(long peer) {
+    /// Returns whether the peer's process seems to have ended. A connection that fails after a silence shows nothing.
+    boolean hasExited(long peer) {
         var link = links.get(peer);
-        var report = report(peer);
-        return link != null && !link.isDown && (report == null || report.isServing());
+        return link != null && link.isDown && link.wasUpWhenRefused;
     }
 
     boolean isConnected(long member) {

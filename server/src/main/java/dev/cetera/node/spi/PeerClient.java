@@ -212,6 +212,13 @@ public interface PeerClient {
         return report(member.peerUrls().getFirst());
     }
 
+    /// Returns whether a member completes a linearizable read. Fails if that cannot be found out.
+    ///
+    /// @param onResponse runs once the member has responded at all, because the read may take seconds to fail
+    default CompletableFuture<Boolean> isServing(List<String> clientUrls, Runnable onResponse) {
+        return CompletableFuture.failedFuture(new PeerException("client URLs are not queried"));
+    }
+
     /// Returns whether a peer or client URL accepts connections, whatever becomes of a request. The future never fails.
     default CompletableFuture<Boolean> isListening(String url) {
         return CompletableFuture.completedFuture(false);

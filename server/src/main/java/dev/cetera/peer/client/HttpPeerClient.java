@@ -346,6 +346,11 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     }
 
     @Override
+    public CompletableFuture<Boolean> isServing(List<String> clientUrls, Runnable onResponse) {
+        return progress.isServing(clientUrls, onResponse);
+    }
+
+    @Override
     public CompletableFuture<Boolean> isListening(String url) {
         return PortProbe.isListening(url);
     }

@@ -67,20 +67,37 @@ final class ProgressClient implements AutoCloseable {
         return HttpPeerClient.tryInOrder(
                 member.clientUrls(),
                 0,
-                url -> {
-                    try {
-                        return clientPortClient()
-                                .execute(call(HttpMethod.GET, url, "/metrics", ""))
-                                .thenApply(response -> {
-                                    var metrics = MemberMetrics.parse(body(response), "etcd_");
-                                    requireId(member, metrics.labelValues("etcd_server_id", "server_id"));
-                                    return metrics;
-                                });
-                    } catch (Exception e) {
-                        return CompletableFuture.failedFuture(e);
-                    }
-                },
+                url -> getAtClientPort(url, "/metrics").thenApply(response -> {
+                    var metrics = MemberMetrics.parse(body(response), "etcd_");
+                    requireId(member, metrics.labelValues("etcd_server_id", "server_id"));
+                    return metrics;
+                }),
                 new PeerException("it has no client URL"));
+    }
+
+    /// See [dev.cetera.node.spi.PeerClient#isServing].
+    CompletableFuture<Boolean> isServing(List<String> clientUrls, Runnable onResponse) {
+        return HttpPeerClient.tryInOrder(
+                clientUrls,
+                0,
+                url -> getAtClientPort(url, "/version").thenCompose(_ -> {
+                    onResponse.run();
+                    return getAtClientPort(url, "/readyz/linearizable_read").handle((response, error) -> {
+                        if (error == null && response.status() != 200 && response.status() != 503) {
+                            throw HttpPeerClient.failure("it has no readiness probe");
+                        }
+                        return error == null && response.status() == 200;
+                    });
+                }),
+                new PeerException("it has no client URL"));
+    }
+
+    private CompletableFuture<PeerHttpClient.Response> getAtClientPort(String url, String path) {
+        try {
+            return clientPortClient().execute(call(HttpMethod.GET, url, path, ""));
+        } catch (Exception e) {
+            return CompletableFuture.failedFuture(e);
+        }
     }
 
     private static Progress ofCetera(Member member, JsonObject body) {

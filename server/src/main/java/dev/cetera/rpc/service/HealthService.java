@@ -171,7 +171,7 @@ final class HealthService {
         if (node.divergence() != null && MetricsInterceptor.requiresLeader(headers)) {
             return Refusal.DIVERGED.status();
         }
-        return node.availability().isUnavailable() && headers.containsKey(MetadataKeys.FAILOVER)
+        return node.availability().isRedirecting() && headers.containsKey(MetadataKeys.FAILOVER)
                 ? Redirection.STATUS
                 : null;
     }

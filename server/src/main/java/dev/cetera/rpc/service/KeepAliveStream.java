@@ -234,7 +234,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         /// A stalled disk does not stop renewals, which the leader serves from memory.
         private synchronized void redirectIfUnavailable() {
             var availability = node.availability();
-            if (!closed && availability.state() == Availability.State.NO_QUORUM && availability.shouldClientsMove()) {
+            if (!closed && availability.state() == Availability.State.NO_QUORUM) {
                 availability.countRefusal();
                 close(Redirection.STATUS);
             }

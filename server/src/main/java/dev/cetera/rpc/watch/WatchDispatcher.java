@@ -341,7 +341,7 @@ public final class WatchDispatcher {
 
     /// A client may come back, or have no other member, so calls last longer as the fault does.
     private void redirectIfUnavailable(long now) throws IOException {
-        if (!context.availability().shouldClientsMove()) {
+        if (!context.availability().isRedirecting()) {
             availableNanos = now;
             return;
         }

@@ -303,11 +303,26 @@ class FailoverTest {
     @Test
     void clientsStayIfTheOthersAreKnownToHaveNoQuorum() throws Exception {
         cluster.partition(follower);
-        cluster.advanceTime(2000);
-        var availability = follower.engine().failover().availability();
-        assertThat(availability.shouldClientsMove()).isTrue();
         follower.engine().receiver().disconnected(other.id());
-        cluster.advanceTime(100);
-        assertThat(availability.shouldClientsMove()).isFalse();
+        cluster.advanceTime(3000);
+        assertThat(stateOf(follower)).isEqualTo(State.NO_QUORUM);
+        var events = new ArrayList<String>();
+        follower.engine().failover().availability().hold(() -> events.add("started"), () -> events.add("refused"));
+        cluster.advanceTime(3000);
+        assertThat(events).containsExactly("started");
+    }
+
+    @Test
+    void aReadBehindAnUnconfirmedOneWaitsForBothTimeoutsAsInEtcd() throws Exception {
+        cluster.partition(follower);
+        var first = follower.linearize();
+        cluster.advanceTime(1000);
+        var second = follower.linearize();
+        cluster.advanceTime(6500);
+        assertThat(first.refusals).containsExactly(Refusal.TIMED_OUT);
+        cluster.advanceTime(6000);
+        assertThat(second.isPending()).isTrue();
+        cluster.advanceTime(1000);
+        assertThat(second.refusals).containsExactly(Refusal.TIMED_OUT);
     }
 }
