@@ -1,17 +1,16 @@
 package dev.cetera.lab.failover;
 
 import dev.cetera.lab.cluster.Cluster;
-/// What one program does over one [Route], with or without requiring a leader.
-///
-/// It has two clients. The active one makes calls, watches the busy key and holds a lock. The idle one watches the
-/// quiet
-/// key and waits for a lock, so nothing refreshes its token or advances its streams. Thread-safe.
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 
+/// What one program does over one [Route], with or without requiring a leader.
+///
+/// It has two clients. The active one makes calls, watches the busy key and holds a lock. The idle one watches the
+/// quiet key and waits for a lock, so nothing refreshes its token or advances its streams. Thread-safe.
 final class Application {
     static final String KEEPS_LOCK = "keeps its lock";
     static final String WATCHES_DURING_FAULT = "busy watch has events late in the fault";

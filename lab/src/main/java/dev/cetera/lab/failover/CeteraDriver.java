@@ -9,11 +9,11 @@ import dev.cetera.client.WatchListener;
 import dev.cetera.client.WatchOption;
 import dev.cetera.client.concurrency.Mutex;
 import dev.cetera.client.concurrency.Session;
-/// Cetera's Java client. Thread-safe.
 import dev.cetera.lab.cluster.Cluster;
 import java.time.Duration;
 import java.util.Map;
 
+/// Cetera's Java client. Thread-safe.
 final class CeteraDriver implements Driver {
     private final Client client;
     private final WatchOption watchOption;

@@ -168,7 +168,7 @@ final class CheckCommand implements Callable<Integer> {
         String report;
         try {
             var verdict = comparison.run(runs, directory);
-            status = verdict.confirmed().isEmpty() ? Status.PASSED : Status.FAILED;
+            status = verdict.alwaysWorse().isEmpty() ? Status.PASSED : Status.FAILED;
             report = verdict.report();
             if (comparison.scenario().measuresGains()) {
                 report += GainTable.format(comparison.routes(), verdict.runs().getFirst());

@@ -1,7 +1,6 @@
 package dev.cetera.lab.failover;
 
 import dev.cetera.lab.cluster.Program;
-/// Runs a scenario on `cetera` and on etcd at the same time. Immutable.
 import dev.cetera.lab.failover.Scenario.Tokens;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -11,10 +10,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.Executors;
 
+/// Runs a scenario on `cetera` and on etcd at the same time. Immutable.
 record Comparison(Scenario scenario, List<Route> routes, Program cetera) {
-    /// Repeats the scenario for the routes that have been worse every time, up to `maxRuns` runs. One run that
-    /// cannot be completed is repeated too, because a busy machine can fail the setup.
-    Verdict run(int maxRuns, Path directory) throws IOException, InterruptedException, ExecutionException {
+    /// Runs all routes, and then those of [Verdict#routesToRepeat]. A run that breaks off gets a second attempt,
+    /// because a busy machine can fail the setup.
+    Verdict run(int confirmations, Path directory) throws IOException, InterruptedException, ExecutionException {
         var runs = new ArrayList<Verdict.Run>();
         var remaining = routes;
         do {
@@ -25,8 +25,8 @@ record Comparison(Scenario scenario, List<Route> routes, Program cetera) {
                 System.err.println("repeating an incomplete run of " + scenario + ": " + e.getCause());
                 runs.add(runOnce(remaining, directory.resolve(name + "-again")));
             }
-            remaining = new Verdict(runs).routesToRepeat(routes);
-        } while (runs.size() < maxRuns && !remaining.isEmpty());
+            remaining = new Verdict(runs).routesToRepeat(confirmations);
+        } while (!remaining.isEmpty());
         return new Verdict(runs);
     }
 
@@ -43,7 +43,7 @@ record Comparison(Scenario scenario, List<Route> routes, Program cetera) {
             try {
                 // If one side fails, the other would wait for it.
                 sides.take().get();
-                return new Verdict.Run(ceteraResult.get(), etcdResult.get());
+                return new Verdict.Run(selected, ceteraResult.get(), etcdResult.get());
             } finally {
                 threads.shutdownNow();
             }

@@ -7,8 +7,6 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.failover.Scenario.Auth;
 import dev.cetera.lab.failover.Scenario.Tokens;
-/// The members of a [Scenario], with their flags and users. The first member is the victim. Confined to one thread
-/// until it has started.
 import dev.cetera.lab.failover.Scenario.Variant;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,6 +19,8 @@ import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
+/// The members of a [Scenario], with their flags and users. The first member is the victim. Confined to one thread
+/// until it has started.
 final class Deployment implements AutoCloseable {
     /// The lifetime of tokens that are meant to expire.
     static final Duration SHORT_TOKEN_TTL = Duration.ofSeconds(8);

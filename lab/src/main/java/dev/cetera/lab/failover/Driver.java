@@ -1,11 +1,11 @@
 package dev.cetera.lab.failover;
 
 import dev.cetera.lab.cluster.ClusterTls;
-/// One instance of a client library. Methods block, and end at an interrupt. Thread-safe.
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
+/// One instance of a client library. Methods block, and end at an interrupt. Thread-safe.
 interface Driver extends AutoCloseable {
     /// How a client connects.
     ///

@@ -1,13 +1,13 @@
 package dev.cetera.lab.failover;
 
 import java.io.IOException;
-/// Connects the clients of one [Side], and closes them. Thread-safe.
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 
+/// Connects the clients of one [Side], and closes them. Thread-safe.
 final class Drivers implements AutoCloseable {
     private final Processes processes;
     private final Map<Route.ClientKind, GoDrivers> goDrivers = new HashMap<>();

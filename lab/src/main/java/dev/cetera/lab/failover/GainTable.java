@@ -1,11 +1,9 @@
 package dev.cetera.lab.failover;
 
-import java.nio.file.Path;
-import dev.cetera.client.Client;
 import java.util.ArrayList;
-/// Formats what each route achieves with both servers while its member is cut off. Stateless.
 import java.util.List;
 
+/// Formats what each route achieves with both servers while its member is cut off. Stateless.
 final class GainTable {
     private GainTable() {}
 

@@ -3,8 +3,6 @@ package dev.cetera.lab.failover;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Signals;
 import dev.cetera.testkit.LoopbackPorts;
-/// A TCP relay in front of each of some members. Connections get no response until [#open], so a client does not use
-/// them yet, and does not back off either. The relays are one suspended HAProxy process. Confined to one thread.
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -12,18 +10,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
+/// A TCP relay in front of each of some members. Connections get no response until [#open], so a client does not use
+/// them yet, and does not back off either. The relays are one suspended HAProxy process. Confined to one thread.
 final class Gates {
-    private static final String RELAY = """
-            listen %s
-                bind 127.0.0.1:%d
-                maxconn 500
-                retries 0
-                timeout connect 5s
-                timeout client 1h
-                timeout server 1h
-                server member %s
-            """;
-
     /// In the order of the members.
     final List<Integer> ports = new ArrayList<>();
 
@@ -33,10 +22,19 @@ final class Gates {
         var config = new StringBuilder("global\n    maxconn 1000\n    nbthread 1\n");
         for (var member : members) {
             ports.add(LoopbackPorts.freePort());
-            config.append(RELAY.formatted(
-                    member.name(),
-                    ports.getLast(),
-                    URI.create(member.endpoint()).getAuthority()));
+            config.append("""
+                    listen %s
+                        bind 127.0.0.1:%d
+                        maxconn 500
+                        retries 0
+                        timeout connect 5s
+                        timeout client 1h
+                        timeout server 1h
+                        server member %s
+                    """.formatted(
+                            member.name(),
+                            ports.getLast(),
+                            URI.create(member.endpoint()).getAuthority()));
         }
         process = processes.start("gates", Haproxy.program(Files.writeString(directory.resolve("gates.cfg"), config)));
         ports.forEach(port -> Processes.awaitListening("a gate", port));

@@ -1,8 +1,6 @@
 package dev.cetera.lab.failover;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-/// A simple client of the JSON gateway over HTTP/1.1. It moves to its next endpoint when a connection fails, logs in
-/// again when its token is rejected, repeats no other request, and resumes no watch. Thread-safe.
 
 import com.google.gson.Gson;
 import com.google.gson.JsonObject;
@@ -23,6 +21,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+/// A simple client of the JSON gateway over HTTP/1.1. It moves to its next endpoint when a connection fails, logs in
+/// again when its token is rejected, repeats no other request, and resumes no watch. Thread-safe.
 final class GatewayDriver implements Driver {
     private static final Gson GSON = new Gson();
     private static final Duration NO_TIMEOUT = Duration.ofHours(1);

@@ -1,8 +1,6 @@
 package dev.cetera.lab.failover;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-/// A process of `lab/reference/etcd-3.7/go-driver`, which documents the protocol. It holds all instances of one release
-/// of etcd's Go client. Thread-safe.
 
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
@@ -17,6 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
+/// A process of `lab/reference/etcd-3.7/go-driver`, which documents the protocol. It holds all instances of one release
+/// of etcd's Go client. Thread-safe.
 final class GoDrivers {
     private record Call(CompletableFuture<Integer> result, StreamLog log) {}
 
@@ -36,7 +36,7 @@ final class GoDrivers {
         if (tls != null) {
             command.addAll(List.of("-cacert=" + tls.caFile(), "-cert=" + tls.certificate(), "-key=" + tls.key()));
         }
-        var process = processes.start(name, new Program(name, command, Map.of()));
+        var process = processes.start(kind.toString(), new Program(name, command, Map.of()));
         input = new PrintWriter(process.outputWriter(UTF_8), true);
         Thread.ofPlatform().daemon().name(name).start(() -> {
             process.inputReader(UTF_8).lines().forEach(this::dispatch);

@@ -1,8 +1,6 @@
 package dev.cetera.lab.failover;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-/// HAProxy with one address in TCP mode and one in HTTP/2 mode. Both use the first member that is ready. It checks
-/// `/readyz` every second, drops a member after two failures, and leaves that member's connections open. Thread-safe.
 
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
@@ -21,6 +19,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
+/// HAProxy with one address in TCP mode and one in HTTP/2 mode. Both use the first member that is ready. It checks
+/// `/readyz` every second, drops a member after two failures, and leaves that member's connections open. Thread-safe.
 final class Haproxy {
     private static final String CONFIG = """
             global

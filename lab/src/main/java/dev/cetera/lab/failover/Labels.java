@@ -1,8 +1,8 @@
 package dev.cetera.lab.failover;
 
 import java.util.Locale;
-/// The spelling of constants in options and reports. Stateless.
 
+/// The spelling of constants in options and reports. Stateless.
 final class Labels {
     private Labels() {}
 

@@ -2,8 +2,6 @@ package dev.cetera.lab.failover;
 
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
-/// Gives both sides of a run the same conditions. They take each step together, under the same load of the machine,
-/// and a member of etcd stays down for as long as Cetera's did, whose JVM starts more slowly. Thread-safe.
 import java.io.IOException;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.BrokenBarrierException;
@@ -11,6 +9,8 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
+/// Gives both sides of a run the same conditions. They take each step together, under the same load of the machine,
+/// and a member of etcd stays down for as long as Cetera's did, whose JVM starts more slowly. Thread-safe.
 final class Lockstep {
     private final CyclicBarrier barrier = new CyclicBarrier(2);
     private final BlockingQueue<Long> downtimeNanos = new LinkedBlockingQueue<>();

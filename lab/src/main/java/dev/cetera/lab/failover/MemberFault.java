@@ -1,6 +1,5 @@
 package dev.cetera.lab.failover;
 
-
 /// A fault that starts at one member, the victim.
 public enum MemberFault {
     LEADER_KILLED,

@@ -1,12 +1,12 @@
 package dev.cetera.lab.failover;
 
 import com.google.common.base.Throwables;
-/// How often each expectation held on one side of a run. Thread-safe.
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 
+/// How often each expectation held on one side of a run. Thread-safe.
 final class Outcomes {
     /// @param subject the client and path, or the process, of which something is expected
     record Key(String expectation, String subject) {

@@ -2,11 +2,11 @@ package dev.cetera.lab.failover;
 
 import java.io.IOException;
 import java.time.Duration;
-/// Fails a run in which the lab's threads were stalled for seconds. Calls then fail on both sides alike, so the run
-/// would pass without showing anything. Thread-safe.
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
+/// Fails a run in which the lab's threads were stalled for seconds. Calls then fail on both sides alike, so the run
+/// would pass without showing anything. Thread-safe.
 final class OverloadGuard implements AutoCloseable {
     private static final Duration MAX_STALL = Duration.ofSeconds(3);
 

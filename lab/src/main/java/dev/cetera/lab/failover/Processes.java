@@ -2,15 +2,16 @@ package dev.cetera.lab.failover;
 
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Program;
-/// The proxies and client programs of one [Side]. They end with it, or with this JVM. Thread-safe.
 import dev.cetera.testkit.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
+/// The proxies and client programs of one [Side]. They end with it, or with this JVM. Thread-safe.
 final class Processes implements AutoCloseable {
     static final String KEEPS_RUNNING = "process keeps running";
 
@@ -40,8 +41,16 @@ final class Processes implements AutoCloseable {
         });
     }
 
-    void judge(Outcomes outcomes) {
-        started.forEach((name, process) -> outcomes.of(name).record(KEEPS_RUNNING, process.isAlive(), "exited"));
+    /// Records which processes of the routes still run. Any other one is the lab's own, and must not have exited.
+    void judge(List<Route> routes, Outcomes outcomes) throws IOException {
+        for (var entry : started.entrySet()) {
+            boolean alive = entry.getValue().isAlive();
+            if (routes.stream().anyMatch(route -> route.subjects().contains(entry.getKey()))) {
+                outcomes.of(entry.getKey()).record(KEEPS_RUNNING, alive, "exited");
+            } else if (!alive) {
+                throw new IOException(entry.getKey() + " has exited");
+            }
+        }
     }
 
     private void kill() {

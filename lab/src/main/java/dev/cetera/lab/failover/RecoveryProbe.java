@@ -10,12 +10,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-/// Measures how soon new writes succeed while a member stays cut off. Thread-safe.
 
+/// Measures how soon new writes succeed while a member stays cut off. Thread-safe.
 final class RecoveryProbe {
     /// Differs from the 500 ms at which clients reopen streams. In step with those, the writes would always get the
-    /// same
-    /// turn of a round-robin balancer.
+    /// same turn of a round-robin balancer.
     private static final Duration INTERVAL = Duration.ofMillis(650);
 
     private static final int ROUNDS = 21;

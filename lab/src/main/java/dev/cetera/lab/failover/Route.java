@@ -2,8 +2,8 @@ package dev.cetera.lab.failover;
 
 import java.util.List;
 import java.util.stream.Stream;
-/// A client, and the path by which it reaches the cluster. Immutable.
 
+/// A client, and the path by which it reaches the cluster. Immutable.
 record Route(ClientKind client, PathKind path) {
     /// All combinations but the gateway with a gRPC proxy, which serves no JSON.
     static final List<Route> ALL = Stream.of(ClientKind.values())
@@ -48,6 +48,17 @@ record Route(ClientKind client, PathKind path) {
         public String toString() {
             return Labels.of(this);
         }
+    }
+
+    /// Returns the subjects of this route's outcomes: its applications, its calls and its processes.
+    List<String> subjects() {
+        return List.of(
+                toString(),
+                Application.name(this, true),
+                callSubject(),
+                Application.name(callSubject(), true),
+                client.toString(),
+                path.toString());
     }
 
     /// Returns the name under which calls count. A gRPC proxy balances those of all its clients, so they share one.

@@ -1,9 +1,9 @@
 package dev.cetera.lab.failover;
 
 import java.time.Duration;
-/// A cluster and a fault. Every [Route] that the scenario supports takes part in it. Immutable.
 import java.util.List;
 
+/// A cluster and a fault. Every [Route] that the scenario supports takes part in it. Immutable.
 record Scenario(int voters, Variant variant, Auth auth, Tokens tokens, MemberFault fault, Length length) {
     enum Variant {
         PLAIN,
@@ -88,6 +88,7 @@ record Scenario(int voters, Variant variant, Auth auth, Tokens tokens, MemberFau
 
     /// Returns whether `route` has a second application, which requires a leader. To save CPU time a third of the
     /// routes do, among them some of each client and each path. Scenarios differ in which third that is.
+    @SuppressWarnings("EnumOrdinal") // any consecutive numbering would do
     boolean alsoRequiresLeader(Route route) {
         return (route.client().ordinal() + route.path().ordinal() + fault.ordinal() + auth.ordinal()) % 3 == 0;
     }

@@ -3,7 +3,6 @@ package dev.cetera.lab.failover;
 import com.google.common.collect.Lists;
 import dev.cetera.lab.failover.Scenario.Auth;
 import dev.cetera.lab.failover.Scenario.Length;
-/// Maps seeds to scenarios. The first seeds are the covering set, in which every two compatible values meet. Immutable.
 import dev.cetera.lab.failover.Scenario.Tokens;
 import dev.cetera.lab.failover.Scenario.Variant;
 import java.util.ArrayList;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 
+/// Maps seeds to scenarios. The first seeds are the covering set, in which every two compatible values meet. Immutable.
 final class Scenarios {
     static final List<Scenario> ALL = Lists.<Object>cartesianProduct(
                     List.of(1, 2, 3, 5),

@@ -5,7 +5,6 @@ import dev.cetera.client.KV;
 import dev.cetera.client.KeyRange;
 import dev.cetera.client.Op;
 import dev.cetera.client.Txn;
-/// Writes the keys that applications watch, and holds the locks for which they wait. Thread-safe.
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.testkit.Await;
 import java.time.Duration;
@@ -14,6 +13,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+/// Writes the keys that applications watch, and holds the locks for which they wait. Thread-safe.
 final class SharedKeys implements AutoCloseable {
     static final String BUSY = "busy";
     static final String QUIET = "quiet";

@@ -70,7 +70,7 @@ final class Side {
                     recoveries = runFault(deployment, workload, keys, paths.haproxy);
                 }
                 workload.finish();
-                processes.judge(outcomes);
+                processes.judge(routes, outcomes);
                 log("finished");
                 lockstep.awaitOtherSide();
                 var tallies = outcomes.tallies();

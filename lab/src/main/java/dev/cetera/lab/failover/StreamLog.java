@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
-/// What a client has reported of a watch on one key, or of a lease. Guarded by its own monitor.
 
+/// What a client has reported of a watch on one key, or of a lease. Guarded by its own monitor.
 final class StreamLog {
     /// The version that a watched key has when the watch is created.
     private static final long INITIAL_VERSION = 1;

@@ -22,8 +22,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 
 /// Takes all applications of one [Side] through the steps of a scenario. One thread calls the steps, and each call of
-/// an
-/// application has a virtual thread.
+/// an application has a virtual thread.
 final class Workload implements AutoCloseable {
     private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("interop")
 class ScenariosInteropTest {
     /// One more than the command's default, for the same reason.
-    private static final int MAX_RUNS = 4;
+    private static final int CONFIRMATIONS = 4;
 
     @RegisterExtension
     final TestScope scope = new TestScope();
@@ -58,10 +58,10 @@ class ScenariosInteropTest {
                 .toList();
         assertThat(routes).hasSameSizeAs(routeNames);
 
-        var verdict = new Comparison(scenario, routes, Program.underTest()).run(MAX_RUNS, scope.directory());
+        var verdict = new Comparison(scenario, routes, Program.underTest()).run(CONFIRMATIONS, scope.directory());
 
         var baseline = verdict.runs().getFirst().etcd().tally(new Outcomes.Key("quiet watch survives", routeNames[0]));
         assertThat(baseline.held()).as("a watch with etcd: %s", baseline).isPositive();
-        assertThat(verdict.confirmed()).withFailMessage(verdict::report).isEmpty();
+        assertThat(verdict.alwaysWorse()).withFailMessage(verdict::report).isEmpty();
     }
 }

@@ -2,62 +2,66 @@ package dev.cetera.lab.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class VerdictTest {
+    private static final List<Route> JETCD = List.of(new Route(Route.ClientKind.JETCD, Route.PathKind.HAPROXY_H2));
+
     @Test
-    void outcomeThatIsWorseInEveryRunIsConfirmed() {
-        var verdict = new Verdict(List.of(run(2, 3), run(0, 3)));
-        assertThat(verdict.confirmed()).containsExactly(new Outcomes.Key("reads", "client"));
-        assertThat(verdict.report())
-                .contains("WORSE: reads: timeout", "client(2 of 3, etcd 3)", "client(0 of 3, etcd 3)");
+    void outcomeIsRepeatedUntilItIsConfirmed() {
+        var verdict = new Verdict(List.of(run(JETCD, 2, 3), run(JETCD, 0, 3)));
+        assertThat(verdict.alwaysWorse()).containsExactly(new Outcomes.Key("reads", "jetcd/haproxy-h2"));
+        assertThat(verdict.report()).contains("WORSE x2: reads: timeout", "(2 of 3, etcd 3)", "(0 of 3, etcd 3)");
+        assertThat(verdict.routesToRepeat(3)).isEqualTo(JETCD);
+        assertThat(verdict.routesToRepeat(2)).isEmpty();
     }
 
     @Test
-    void differenceThatDoesNotRecurIsReportedOnly() {
-        var verdict = new Verdict(List.of(run(0, 3), run(3, 3)));
-        assertThat(verdict.confirmed()).isEmpty();
-        assertThat(verdict.report()).contains("not confirmed: reads");
+    void differenceThatDoesNotRecurIsOnlyReported() {
+        var verdict = new Verdict(List.of(run(JETCD, 0, 3), run(JETCD, 3, 3)));
+        assertThat(verdict.alwaysWorse()).isEmpty();
+        assertThat(verdict.report()).contains("did not recur: reads");
     }
 
     @Test
-    void outcomeThatEtcdHadInAnotherRunIsNotConfirmed() {
-        assertThat(new Verdict(List.of(run(0, 1), run(1, 3))).confirmed()).isEmpty();
+    void outcomeThatEtcdHadInAnotherRunIsNotWorse() {
+        assertThat(new Verdict(List.of(run(JETCD, 0, 1), run(JETCD, 1, 3))).alwaysWorse())
+                .isEmpty();
     }
 
     @Test
     void onlyNeverSometimesAndAlwaysDiffer() {
-        assertThat(run(0, 1).worse()).hasSize(1);
-        assertThat(run(1, 2).worse()).isEmpty();
-        assertThat(run(3, 0).worse()).isEmpty();
+        assertThat(run(JETCD, 0, 1).worse()).hasSize(1);
+        assertThat(run(JETCD, 1, 2).worse()).isEmpty();
+        assertThat(run(JETCD, 3, 0).worse()).isEmpty();
     }
 
     @Test
-    void onlyAffectedRoutesAreRepeated() {
-        var cetera = new Outcomes();
-        var etcd = new Outcomes();
-        for (var subject : List.of("jetcd/haproxy-h2+leader", "any/etcd-proxy")) {
-            cetera.of(subject).record("reads", false, "timeout");
-            etcd.of(subject).record("reads", true, "");
+    void everyAffectedRouteIsRepeatedInASmallRun() {
+        var runs = new ArrayList<>(List.of(run(Route.ALL, 0, 3)));
+        var repeated = new ArrayList<Route>();
+        while (!new Verdict(runs).alwaysWorse().isEmpty()) {
+            var routes = new Verdict(runs).routesToRepeat(3);
+            assertThat(routes).hasSizeBetween(1, 13).noneMatch(repeated::contains);
+            repeated.addAll(routes);
+            runs.add(run(routes, 3, 3));
         }
-        var run =
-                new Verdict.Run(new Side.Result(cetera.tallies(), Map.of()), new Side.Result(etcd.tallies(), Map.of()));
-        assertThat(new Verdict(List.of(run)).routesToRepeat(Route.ALL))
-                .map(Route::toString)
-                .hasSize(6)
-                .contains("jetcd/haproxy-h2", "go-3.4/etcd-proxy", "cetera/etcd-proxy");
+        assertThat(repeated).containsExactlyInAnyOrderElementsOf(Route.ALL);
     }
 
-    private static Verdict.Run run(int ceteraSuccesses, int etcdSuccesses) {
-        return new Verdict.Run(threeReads(ceteraSuccesses), threeReads(etcdSuccesses));
+    private static Verdict.Run run(List<Route> routes, int ceteraSuccesses, int etcdSuccesses) {
+        return new Verdict.Run(routes, threeReads(routes, ceteraSuccesses), threeReads(routes, etcdSuccesses));
     }
 
-    private static Side.Result threeReads(int successes) {
+    private static Side.Result threeReads(List<Route> routes, int successes) {
         var outcomes = new Outcomes();
-        for (int i = 0; i < 3; i++) {
-            outcomes.of("client").record("reads", i < successes, "timeout");
+        for (var route : routes) {
+            for (int i = 0; i < 3; i++) {
+                outcomes.of(route.callSubject()).record("reads", i < successes, "timeout");
+            }
         }
         return new Side.Result(outcomes.tallies(), Map.of());
     }
