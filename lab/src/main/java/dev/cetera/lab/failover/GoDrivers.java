@@ -36,7 +36,8 @@ final class GoDrivers {
         if (tls != null) {
             command.addAll(List.of("-cacert=" + tls.caFile(), "-cert=" + tls.certificate(), "-key=" + tls.key()));
         }
-        var process = processes.start(kind.toString(), new Program(name, command, Map.of()));
+        var process =
+                processes.start(kind.toString(), new Program(name, command, Map.of()), ProcessBuilder.Redirect.PIPE);
         input = new PrintWriter(process.outputWriter(UTF_8), true);
         Thread.ofPlatform().daemon().name(name).start(() -> {
             process.inputReader(UTF_8).lines().forEach(this::dispatch);

@@ -4,6 +4,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Await;
 import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -24,14 +25,23 @@ final class Processes implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(shutdownHook);
     }
 
-    /// Starts a program whose standard error goes to a log called `name`.
+    /// Starts a program whose output goes to a log called `name`.
     Process start(String name, Program program) throws IOException {
-        var builder = new ProcessBuilder(program.command())
-                .redirectError(directory.resolve(name + ".log").toFile());
+        return start(name, program, log(name));
+    }
+
+    /// As [#start(String,Program)], with another destination for standard output.
+    Process start(String name, Program program, Redirect output) throws IOException {
+        var builder =
+                new ProcessBuilder(program.command()).redirectOutput(output).redirectError(log(name));
         builder.environment().putAll(program.environment());
         var process = builder.start();
         started.put(name, process);
         return process;
+    }
+
+    private Redirect log(String name) {
+        return Redirect.appendTo(directory.resolve(name + ".log").toFile());
     }
 
     static void awaitListening(String name, int port) {
@@ -46,7 +56,11 @@ final class Processes implements AutoCloseable {
         for (var entry : started.entrySet()) {
             boolean alive = entry.getValue().isAlive();
             if (routes.stream().anyMatch(route -> route.subjects().contains(entry.getKey()))) {
-                outcomes.of(entry.getKey()).record(KEEPS_RUNNING, alive, "exited");
+                outcomes.of(entry.getKey())
+                        .record(
+                                KEEPS_RUNNING,
+                                alive,
+                                alive ? "" : "exit code " + entry.getValue().exitValue());
             } else if (!alive) {
                 throw new IOException(entry.getKey() + " has exited");
             }
