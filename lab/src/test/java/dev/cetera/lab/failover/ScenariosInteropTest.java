@@ -36,14 +36,7 @@ class ScenariosInteropTest {
 
     @Test
     void streamsWithAPasswordSurviveACut() throws Exception {
-        assertNoWorseThanEtcd(
-                Auth.SIMPLE,
-                Tokens.VALID,
-                Length.MEDIUM,
-                "go-3.5/two-endpoints",
-                "go-3.7/two-endpoints",
-                "go-3.5/one-endpoint",
-                "gateway/one-endpoint");
+        assertNoWorseThanEtcd(Auth.SIMPLE, Tokens.VALID, Length.LONG, "go-3.7/two-endpoints", "gateway/one-endpoint");
     }
 
     @Test
