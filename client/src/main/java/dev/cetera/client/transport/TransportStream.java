@@ -331,6 +331,7 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
                 var currentCall = call;
                 if (currentCall != null && !closed && !(responded && Requests.isFiniteTransfer(method))) {
                     evicted = true;
+                    call = null; // gRPC throws if a request follows the cancellation
                     currentCall.cancel(Failures.EVICTED.getDescription(), null);
                 }
             } finally {
