@@ -8,9 +8,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// Remembers how far the rotations of the cluster CAs have got, so that a stale file cannot bring back a dropped CA.
@@ -24,10 +24,10 @@ final class CaHistory {
 
     private final Path droppedFile;
 
-    /// The lines of the file: `ID` for a dropped CA, `ID established`, and `ID succeeds ID`.
-    private final Set<String> facts = new TreeSet<>();
+    /// The lines of the file, oldest first: `ID` for a dropped CA, `ID established`, and `ID succeeds ID`.
+    private final Set<String> facts = new LinkedHashSet<>();
 
-    private int storedCount;
+    private Set<String> storedFacts;
     private @Nullable ClusterCa current;
 
     CaHistory(Path droppedFile) throws TlsException {
@@ -39,7 +39,7 @@ final class CaHistory {
         } catch (IOException e) {
             throw new TlsException("cannot read " + droppedFile + " (" + e + ")", e);
         }
-        storedCount = facts.size();
+        storedFacts = Set.copyOf(facts);
     }
 
     /// Records the new contents of a CA file, and logs how they differ.
@@ -80,6 +80,12 @@ final class CaHistory {
     }
 
     private void establish(String id) {
+        // An operator who puts back the previous file withdraws the ones that came too early.
+        facts.removeAll(facts.stream()
+                .dropWhile(fact -> !fact.equals(id + ESTABLISHED))
+                .skip(1)
+                .filter(fact -> fact.endsWith(ESTABLISHED))
+                .toList());
         facts.add(id + ESTABLISHED);
         var prefix = id + SUCCEEDS;
         facts.addAll(facts.stream()
@@ -95,12 +101,12 @@ final class CaHistory {
 
     /// Writes the file if there are new facts, unless the member has yet to create its directory.
     synchronized void store() {
-        if (facts.size() == storedCount || !Files.isDirectory(droppedFile.resolveSibling("."))) {
+        if (facts.equals(storedFacts) || !Files.isDirectory(droppedFile.resolveSibling("."))) {
             return;
         }
         try {
             PrivateFiles.replace(droppedFile, String.join("\n", facts) + "\n");
-            storedCount = facts.size();
+            storedFacts = Set.copyOf(facts);
         } catch (IOException e) {
             LOG.warning("a restart may forget which CAs were dropped (" + e + ")");
         }

@@ -66,7 +66,7 @@ class MemberCertificatesTest {
     /// Each letter is a file: the old one, the middle one, the new one, or that of the following rotation. Those in
     /// upper case are stale.
     @ParameterizedTest
-    @ValueSource(strings = {"onM", "nM", "onMO", "mnO", "ofM", "mfO"})
+    @ValueSource(strings = {"onM", "nM", "onMO", "mnO", "ofM", "mfO", "onomnM"})
     void staleFileIsRefusedAfterSkippedSteps(String steps, @TempDir Path directory) throws Exception {
         var old = ClusterCa.generate(now, LIFETIME);
         var middle = old.rotate(now, LIFETIME);
