@@ -1,5 +1,6 @@
 package dev.cetera.node;
 
+import dev.cetera.cluster.MemberId;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Assessment.Verdict;
 import java.util.ArrayList;
@@ -8,6 +9,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// Publishes a member's latest [Assessment], and holds the probes that wait for its disk.
 ///
@@ -22,6 +24,7 @@ public final class MemberHealth {
     private final List<Waiter> waiters = new ArrayList<>();
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile Assessment current = Assessment.HEALTHY;
+    private volatile List<Long> splitPeers = List.of();
     private boolean isClosed;
 
     public MemberHealth(TimeSource time, long requestTimeoutNanos) {
@@ -35,6 +38,18 @@ public final class MemberHealth {
 
     public void publish(Assessment assessment) {
         current = assessment;
+    }
+
+    /// Records the peers that have removed this member, although a quorum lists it.
+    public void setSplitPeers(List<Long> peers) {
+        splitPeers = peers;
+    }
+
+    /// Returns [Assessment#faults], and a split of the cluster, which fails no probe.
+    public List<String> faults() {
+        var splits = splitPeers.stream()
+                .map(peer -> "split from member " + MemberId.text(peer) + ", which runs a second cluster");
+        return Stream.concat(current.faults().stream(), splits).toList();
     }
 
     /// Reports whether a check passes, once it is no longer pending.

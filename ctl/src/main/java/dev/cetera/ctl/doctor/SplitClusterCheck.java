@@ -46,7 +46,8 @@ final class SplitClusterCheck {
                 Check.SPLIT_CLUSTER,
                 Findings.CLUSTER,
                 "two clusters have the same ID, and both may accept writes: " + evidence,
-                "# Save a snapshot of each. Stop the members of one cluster, and replace them in the other:\n"
-                        + Remedies.REPLACE_TEMPLATE);
+                "# Save a snapshot of each. Stop all members of one cluster, and move their data directories aside.\n"
+                        + "# Only then replace them in the other:\nceteractl member remove NAME\n"
+                        + Remedies.ADD_TEMPLATE);
     }
 }

@@ -73,8 +73,12 @@ final class RemovalNotices {
             }
         });
         byPeer.values().removeIf(notice -> notice.refuted && notice.ticksSinceReceived > expiryTicks);
-        splitPeers.set((double)
-                byPeer.values().stream().filter(notice -> notice.refuted).count());
+        var refuted = byPeer.entrySet().stream()
+                .filter(entry -> entry.getValue().refuted)
+                .map(Map.Entry::getKey)
+                .toList();
+        splitPeers.set(refuted.size());
+        state.health().setSplitPeers(refuted);
     }
 
     private void verify(long peer, Notice notice) {

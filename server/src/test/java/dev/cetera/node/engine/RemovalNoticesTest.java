@@ -47,6 +47,9 @@ class RemovalNoticesTest {
         for (var member : List.of(leader, follower)) {
             assertThat(member.removalCount).isZero();
             assertThat(splitPeers(member)).isEqualTo(expectedSplitPeers);
+            assertThat(member.node().report().getFaultsList())
+                    .filteredOn(fault -> fault.contains("second cluster"))
+                    .hasSize(expectedSplitPeers);
         }
     }
 
