@@ -189,7 +189,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} makes no entries durable, and does not count towards the quorum.'
+          summary: '{{ $labels.instance }} has a hung or full disk. Stop no other member.'
           runbook_url: docs/failover.md#finding-the-fault
       - alert: CeteraLinkCut
         expr: cetera_failover_cut_link{job=~".+"} == 1

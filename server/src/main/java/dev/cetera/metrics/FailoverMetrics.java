@@ -27,8 +27,7 @@ public final class FailoverMetrics {
         earlyApplies = action(registry, "early_apply");
         slowDisk = registry.gauge("cetera_failover_slow_disk", "Whether a disk is slow or hangs: 1, else 0.");
         stalled = registry.gauge(
-                "cetera_failover_stalled",
-                "Whether a hung or full disk keeps the member from counting towards the quorum: 1, else 0.");
+                "cetera_failover_stalled", "Whether the WAL or the backend makes no progress: 1, else 0.");
         unavailable =
                 registry.gauge("cetera_failover_unavailable", "Whether the member redirects its clients: 1, else 0.");
     }

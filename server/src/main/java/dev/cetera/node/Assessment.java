@@ -5,8 +5,9 @@ import java.util.List;
 /// A member's view of its own health and that of its peers, at one tick. Immutable.
 ///
 /// @param liveness whether its backend completes its commits, without which etcd fails its liveness probes
-/// @param service whether it has a leader that commits
+/// @param service whether it has a leader that commits, and a backend that makes progress
 /// @param durability whether it makes entries durable, and so counts towards the quorum
+/// @param hasStalledDisk whether its WAL or backend is hung or full, even if memory still hides that
 /// @param faults its faults, each as the end of the sentence "The member is ..."
 /// @param cutLinks the peers that other members reach and this one does not
 /// @param stalledMembers the members that are known to make no entries durable, possibly including this one
@@ -16,12 +17,13 @@ public record Assessment(
         Verdict liveness,
         Verdict service,
         Verdict durability,
+        boolean hasStalledDisk,
         List<String> faults,
         List<Long> cutLinks,
         List<Long> stalledMembers,
         List<Long> successors) {
     public static final Assessment HEALTHY =
-            new Assessment(Verdict.PASS, Verdict.PASS, Verdict.PASS, List.of(), List.of(), List.of(), List.of());
+            new Assessment(Verdict.PASS, Verdict.PASS, Verdict.PASS, false, List.of(), List.of(), List.of(), List.of());
 
     /// The result of one check, from best to worst.
     public enum Verdict {

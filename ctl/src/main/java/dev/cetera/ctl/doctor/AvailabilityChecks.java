@@ -70,7 +70,7 @@ final class AvailabilityChecks {
         }
     }
 
-    /// Reports the voters that respond, but by the cluster's own assessment do not count towards the quorum.
+    /// Reports the voters that respond, but by the cluster's own assessment have a stalled disk.
     static void checkStalledMembers(ClusterStatusResponse status, Findings findings) {
         for (var member : status.getMembersList()) {
             if (member.getHealth() == MemberStatus.Health.LAGGING
@@ -80,7 +80,8 @@ final class AvailabilityChecks {
                         status.getHasQuorum() ? findings.unsafeWithTarget() : Severity.UNSAFE,
                         Check.MEMBER_STALLED,
                         member.getName(),
-                        "does not count towards the quorum: it is " + String.join(", and ", member.getFaultsList()),
+                        "does not count towards the failure tolerance: it is "
+                                + String.join(", and ", member.getFaultsList()),
                         "ceteractl cluster status  # stop no other member before this one is repaired");
             }
         }

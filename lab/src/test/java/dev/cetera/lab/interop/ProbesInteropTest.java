@@ -63,6 +63,7 @@ class ProbesInteropTest {
         CUT_OFF(READINESS),
         NO_QUORUM(READINESS),
         LEADER_OF_A_HUNG_QUORUM(READINESS),
+        LEADER_BESIDE_A_HUNG_BACKEND(List.of()),
         NOSPACE_ALARM(List.of("/health", "/health?serializable=true", ETCDCTL));
 
         @SuppressWarnings("ImmutableEnumChecker") // the lists are unmodifiable
@@ -116,7 +117,8 @@ class ProbesInteropTest {
                 case OWN_DISK_SLOW -> delays.add(SyncDelay.start(cluster, follower, Duration.ofSeconds(2), WAL));
                 case WAL_HUNG, LEADER_OF_A_HUNG_QUORUM ->
                     delays.add(SyncDelay.start(cluster, follower, SyncDelay.HANG, WAL));
-                case BACKEND_HUNG -> delays.add(SyncDelay.start(cluster, follower, SyncDelay.HANG, BACKEND));
+                case BACKEND_HUNG, LEADER_BESIDE_A_HUNG_BACKEND ->
+                    delays.add(SyncDelay.start(cluster, follower, SyncDelay.HANG, BACKEND));
                 case CUT_OFF, NO_QUORUM -> isolate(cluster, network, follower);
                 case NOSPACE_ALARM ->
                     cluster.connection(leader)
@@ -138,11 +140,17 @@ class ProbesInteropTest {
                                 .put(put)
                                 .hasHeader());
             }
-            boolean losesQuorum = state == State.NO_QUORUM || state == State.LEADER_OF_A_HUNG_QUORUM;
-            if (losesQuorum) {
+            boolean isBesideHungBackend = state == State.LEADER_BESIDE_A_HUNG_BACKEND;
+            boolean losesOther =
+                    isBesideHungBackend || state == State.NO_QUORUM || state == State.LEADER_OF_A_HUNG_QUORUM;
+            if (losesOther) {
                 isolate(cluster, network, other);
             }
-            var probed = losesQuorum ? leader : follower;
+            if (isBesideHungBackend) {
+                cluster.eventually(
+                        "the backend counts as hung", () -> !passes(follower, "/readyz", Duration.ofSeconds(9)));
+            }
+            var probed = losesOther ? leader : follower;
             var description = probed.program().name() + " in state " + state;
             if (!state.failing.isEmpty()) {
                 cluster.eventually(

@@ -453,7 +453,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: db, instance: a}
             exp_annotations:
-              summary: a makes no entries durable, and does not count towards the quorum.
+              summary: a has a hung or full disk. Stop no other member.
               runbook_url: docs/failover.md#finding-the-fault
   - interval: 1m
     input_series:

@@ -50,6 +50,14 @@ record Observation(
         return leader != 0 && failureTolerance() >= 0;
     }
 
+    /// Like [#hasQuorum], but also counts the voters that still acknowledge entries although their backend hangs.
+    boolean commitsWrites() {
+        var stalled = ObservedMember.stalledIds(members);
+        var acknowledging = membersMatching(member -> member.isVoter()
+                && (member.isHealthy() || (member.hasReportedStall() && !stalled.contains(member.id()))));
+        return leader != 0 && acknowledging.size() >= quorum(voters().size());
+    }
+
     /// Returns the member that acts on the plan, or 0 for none: the leader or, if that does not run autopilot, the
     /// first healthy voter that does.
     long coordinator() {

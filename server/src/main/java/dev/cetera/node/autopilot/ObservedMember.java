@@ -6,6 +6,7 @@ import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.logs.Log;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A member as one round of queries has found it. Immutable.
@@ -29,6 +30,19 @@ record ObservedMember(
         }
         var named = new Member(member.id(), member.peerUrls(), name, List.of(), member.learner());
         return new ObservedMember(named, report, lag, partitioned, hasEtcdData);
+    }
+
+    /// Returns the members that any of these reports to make no entries durable.
+    static List<Long> stalledIds(List<ObservedMember> members) {
+        return members.stream()
+                .flatMap(member -> Stream.ofNullable(member.report()))
+                .flatMap(report -> report.getStalledIDsList().stream())
+                .toList();
+    }
+
+    /// Returns whether it lags because of a fault that it names.
+    boolean hasReportedStall() {
+        return health() == MemberStatus.Health.LAGGING && report != null && report.getFaultsCount() > 0;
     }
 
     ObservedMember asStalled() {

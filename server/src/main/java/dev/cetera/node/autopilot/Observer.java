@@ -6,7 +6,6 @@ import dev.cetera.api.ceterapb.SelfCheck;
 import dev.cetera.cluster.Member;
 import dev.cetera.config.Clustering;
 import dev.cetera.config.MemberSetting;
-import dev.cetera.node.Assessment;
 import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.bootstrap.ClusterHistory;
 import dev.cetera.node.engine.Engine;
@@ -68,7 +67,7 @@ public final class Observer {
         this.history = history;
         this.activity = () -> {
             var catchUp = environment.catchUp().current();
-            var parts = new ArrayList<>(state.health().current().faults());
+            var parts = new ArrayList<>(state.health().faults());
             parts.add(catchUp == null ? activity.get() : catchUp.description());
             parts.remove("");
             return String.join(", and ", parts);
@@ -100,8 +99,8 @@ public final class Observer {
                 .setOutOfMemory(memory.usedBytes() > memory.limitBytes())
                 .setActivity(activity.get())
                 .setStarting(!isPublished.getAsBoolean())
-                .setStalled(isBehind.getAsBoolean() || health.durability() == Assessment.Verdict.FAIL)
-                .addAllFaults(health.faults())
+                .setStalled(isBehind.getAsBoolean() || health.hasStalledDisk())
+                .addAllFaults(state.health().faults())
                 .addAllStalledIDs(health.stalledMembers())
                 .addAllSuccessorIDs(health.successors())
                 .setClusterID(state.clusterId())
@@ -161,10 +160,7 @@ public final class Observer {
 
     /// Marks the members that another reports as stalled. etcd and older builds do not report that themselves.
     private static List<ObservedMember> withStalls(List<ObservedMember> observed) {
-        var stalled = observed.stream()
-                .flatMap(member -> Stream.ofNullable(member.report()))
-                .flatMap(report -> report.getStalledIDsList().stream())
-                .toList();
+        var stalled = ObservedMember.stalledIds(observed);
         return observed.stream()
                 .map(member -> stalled.contains(member.id()) ? member.asStalled() : member)
                 .toList();

@@ -12,9 +12,9 @@ final class StatusResponses {
     static ClusterStatusResponse of(Observation cluster) {
         var response = ClusterStatusResponse.newBuilder()
                 .setObserverID(cluster.self())
-                .setHasQuorum(cluster.hasQuorum())
+                .setHasQuorum(cluster.commitsWrites())
                 .setFailureTolerance(Math.max(0, cluster.failureTolerance()));
-        if (!cluster.hasQuorum() || cluster.coordinator() != 0) {
+        if (!cluster.commitsWrites() || cluster.coordinator() != 0) {
             var plan = Planner.plan(cluster);
             var step = plan.step();
             if (step != null) {

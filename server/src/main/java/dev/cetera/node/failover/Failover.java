@@ -5,7 +5,6 @@ import dev.cetera.config.FeatureGate;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.FailoverMetrics;
-import dev.cetera.node.Assessment;
 import dev.cetera.node.Availability;
 import dev.cetera.node.Availability.State;
 import dev.cetera.node.MemberHealth;
@@ -210,7 +209,7 @@ public final class Failover {
         var assessment = monitor.assess(raft, availability.state() == State.NO_QUORUM && availability.isRedirecting());
         health.publish(assessment);
         metrics.slowDisk.set(monitor.hasSlowDisk() ? 1 : 0);
-        metrics.stalled.set(assessment.durability() == Assessment.Verdict.FAIL ? 1 : 0);
+        metrics.stalled.set(assessment.hasStalledDisk() ? 1 : 0);
         var after = assessment.faults();
         if (!after.equals(before)) {
             after.stream()

@@ -157,8 +157,14 @@ final class HealthMonitor {
 
     // Whether members count towards the quorum
 
+    /// A member with a hung backend acknowledges entries until its memory for them is full.
     private Verdict durability() {
-        return verdict(Math.max(wal.stalledTicks(), backend.stalledTicks()), thresholds.hung());
+        return verdict(
+                Math.max(wal.stalledTicks(), backend.blocksWrites() ? backend.stalledTicks() : 0), thresholds.hung());
+    }
+
+    private boolean hasStalledDisk() {
+        return Math.max(wal.stalledTicks(), backend.stalledTicks()) >= thresholds.hung();
     }
 
     private Verdict verdict(long stalledTicks, int failureTicks) {
@@ -182,7 +188,7 @@ final class HealthMonitor {
     }
 
     boolean hasSlowDisk() {
-        return wal.isSlow() || (durability() == Verdict.FAIL && !backend.isDiskFull());
+        return wal.isSlow() || (hasStalledDisk() && !backend.isDiskFull());
     }
 
     // Results
@@ -208,8 +214,9 @@ final class HealthMonitor {
         cutLinks.forEach(peer -> faults.add("without a link to member " + MemberId.text(peer)));
         return new Assessment(
                 verdict(backend.commitTicks(), thresholds.dead()),
-                isCutOff || isCommitBlocked ? Verdict.FAIL : Verdict.PASS,
+                isCutOff || isCommitBlocked ? Verdict.FAIL : verdict(backend.stalledTicks(), thresholds.hung()),
                 durability(),
+                hasStalledDisk(),
                 List.copyOf(faults),
                 cutLinks,
                 stalled,

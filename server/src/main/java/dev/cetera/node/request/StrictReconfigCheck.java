@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// @param members the membership as of the last applied entry
 /// @param self the member that runs the check, which always counts as connected
 /// @param activeSince the time since which a peer has been continuously reachable, on the clock of `nowNanos`
-/// @param stalled the members that make no entries durable; where the quorum is at stake, they count as down
+/// @param stalled the members that make no entries durable; they do not count towards the new quorum
 record StrictReconfigCheck(
         Membership members, long self, LongFunction<OptionalLong> activeSince, long nowNanos, List<Long> stalled) {
     /// The time for which a connection must have been up before it counts.
@@ -96,12 +96,13 @@ record StrictReconfigCheck(
             LOG.warning("not enough started members, rejecting remove member " + MemberId.text(id));
             return Refusal.TOO_FEW_STARTED;
         }
-        if (stalled.contains(id) || (id != self && activeSince.apply(id).isEmpty())) {
+        if (id != self && activeSince.apply(id).isEmpty()) {
             // The member is down, so it does not contribute to the active quorum.
             return null;
         }
         var voters = voters();
-        if (countDurable(voters) - 1 < 1 + (voters.size() - 1) / 2) {
+        long remaining = Math.min(countConnected(voters) - 1, countDurable(remainingVoters));
+        if (remaining < 1 + (voters.size() - 1) / 2) {
             LOG.warning("reconfigure breaks active quorum, rejecting remove member " + MemberId.text(id));
             return Refusal.UNHEALTHY;
         }

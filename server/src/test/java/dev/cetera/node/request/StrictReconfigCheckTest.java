@@ -127,8 +127,15 @@ final class StrictReconfigCheckTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"SSh, 2, unhealthy", "hSS, 2, unhealthy", "SSh, 3, ok", "hSS, 1, ok", "SSSSh, 2, ok"})
-    void aVoterWithAHungDiskCountsAsDownForARemoval(String cluster, long id, String expected) {
+    @CsvSource({
+        "SSh, 2, unhealthy",
+        "hSS, 2, unhealthy",
+        "SSh, 3, ok",
+        "Sdh, 3, unhealthy",
+        "hSS, 1, ok",
+        "SSSSh, 2, ok"
+    })
+    void aVoterWithAHungDiskDoesNotCountTowardsTheRemainingQuorum(String cluster, long id, String expected) {
         assertThat(checkFor(cluster).checkRemove(id)).isEqualTo(parseRefusal(expected));
     }
 }
