@@ -5,13 +5,14 @@ import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
+import dev.cetera.lab.cluster.SyncDelay;
 import dev.cetera.lab.proxy.Conditions;
 import dev.cetera.lab.proxy.Network;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,7 +25,7 @@ public final class FailoverCluster implements AutoCloseable {
     private final Network network = new Network(() -> Thread.ofPlatform().daemon());
 
     private final Cluster cluster;
-    private @Nullable Process tracer;
+    private @Nullable SyncDelay tracer;
     private @Nullable Member paused;
 
     /// The members that a rolling restart has yet to stop.
@@ -104,14 +105,10 @@ public final class FailoverCluster implements AutoCloseable {
             case LEADER_STOPPED -> victim.terminate();
             case FOLLOWER_LINK_CUT -> cut(victim, cluster.leader());
             case LEADER_HOST_LOST, FOLLOWER_ISOLATED, LEADER_ISOLATED -> setPeerLinks(victim, Conditions.SILENT);
-            case FOLLOWER_DISK_HUNG, LEADER_DISK_HUNG -> delaySyncs(victim, "600s");
-            case FOLLOWER_DISK_SLOW, LEADER_DISK_SLOW -> delaySyncs(victim, "400ms");
-            case LEADER_BACKEND_HUNG ->
-                delaySyncs(
-                        victim,
-                        "600s",
-                        "--trace-path="
-                                + victim.dataDir().resolve("member/snap/db").toRealPath());
+            case FOLLOWER_DISK_HUNG, LEADER_DISK_HUNG -> tracer = SyncDelay.start(cluster, victim, SyncDelay.HANG);
+            case FOLLOWER_DISK_SLOW, LEADER_DISK_SLOW ->
+                tracer = SyncDelay.start(cluster, victim, Duration.ofMillis(400));
+            case LEADER_BACKEND_HUNG -> tracer = SyncDelay.start(cluster, victim, SyncDelay.HANG, "member/snap/db");
             case FOLLOWER_LINK_SLOW ->
                 setPeerLinks(
                         victim, Conditions.HEALTHY.withDelay(200_000_000, 0).withRate(100_000));
@@ -134,27 +131,6 @@ public final class FailoverCluster implements AutoCloseable {
 
     private void cut(Member first, Member second) {
         network.setBetween(first.name(), second.name(), Conditions.SILENT);
-    }
-
-    private void delaySyncs(Member member, String delay, String... options) throws IOException {
-        var command = new ArrayList<>(List.of(
-                "strace",
-                "--quiet=all",
-                "--follow-forks",
-                "--output=/dev/null",
-                "--trace=fsync,fdatasync",
-                "--inject=fsync,fdatasync:delay_enter=" + delay,
-                "--attach=" + member.pid()));
-        command.addAll(List.of(options));
-        var strace = new ProcessBuilder(command).redirectError(Redirect.INHERIT).start();
-        tracer = strace;
-        var status = Path.of("/proc/" + member.pid() + "/status");
-        cluster.eventually(
-                "strace has attached",
-                () -> !strace.isAlive() || !Files.readString(status).contains("TracerPid:\t0"));
-        if (!strace.isAlive()) {
-            throw new IOException("strace cannot attach to a member; it needs root");
-        }
     }
 
     /// Ends the fault, and waits until all members are healthy.
@@ -191,7 +167,7 @@ public final class FailoverCluster implements AutoCloseable {
     /// Ends a delay of syncs, for which the exit of a killed member also waits.
     public void stopTracer() {
         if (tracer != null) {
-            tracer.destroyForcibly().onExit().join();
+            tracer.close();
             tracer = null;
         }
     }
