@@ -12,6 +12,7 @@ import dev.cetera.logs.Log;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.Availability;
 import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.CallOrigin;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.node.engine.Consensus;
@@ -132,15 +133,18 @@ final class Authenticator {
         }
     }
 
-    void authenticate(AuthenticateRequest request, Callback<AuthenticateResponse> callback) {
+    void authenticate(AuthenticateRequest request, CallOrigin origin, Callback<AuthenticateResponse> callback) {
         var _ = state.peerReleases()
                 .refresh()
-                .thenRun(() ->
-                        consensus.linearize(Callback.andThen(callback, _ -> checkPassword(request, 1, callback))));
+                .thenRun(() -> consensus.linearize(
+                        Callback.andThen(callback, _ -> checkPassword(request, origin, 1, callback))));
     }
 
     private void checkPassword(
-            AuthenticateRequest request, int attemptNumber, Callback<AuthenticateResponse> callback) {
+            AuthenticateRequest request,
+            CallOrigin origin,
+            int attemptNumber,
+            Callback<AuthenticateResponse> callback) {
         var authSnapshot = authState.get();
         if (!authSnapshot.isEnabled()) {
             callback.onError(Refusal.AUTH_NOT_ENABLED);
@@ -152,6 +156,10 @@ final class Authenticator {
             return;
         }
         executor.submit(callback, () -> {
+            if (origin.isCancelled().getAsBoolean()) {
+                callback.onError(Refusal.TIMED_OUT); // its client has given up in the queue
+                return;
+            }
             var hash = authSnapshot.passwordHash(request.getName());
             if (hash == null) {
                 // Takes as long as a check at the configured cost, so that timing does not reveal user names.
@@ -167,7 +175,7 @@ final class Authenticator {
                 if (newToken == null) {
                     callback.onError(tokenProvider.issueError());
                 } else {
-                    propose(request, authSnapshot, newToken, attemptNumber, callback);
+                    propose(request, origin, authSnapshot, newToken, attemptNumber, callback);
                 }
             }
         });
@@ -175,6 +183,7 @@ final class Authenticator {
 
     private void propose(
             AuthenticateRequest request,
+            CallOrigin origin,
             AuthSnapshot authSnapshot,
             TokenProvider.NewToken newToken,
             int attemptNumber,
@@ -191,7 +200,7 @@ final class Authenticator {
                             var token = newToken.signedToken().isEmpty()
                                     ? toPeerFormat(((AuthenticateResponse) response).getToken())
                                     : newToken.signedToken();
-                            respond(request, authSnapshot, token, attemptNumber, callback);
+                            respond(request, origin, authSnapshot, token, attemptNumber, callback);
                         }
                         case Outcome.Refused<?>(var refusal) -> callback.onError(refusal);
                     }
@@ -209,6 +218,7 @@ final class Authenticator {
     /// may have changed then, so it is checked again.
     private void respond(
             AuthenticateRequest request,
+            CallOrigin origin,
             AuthSnapshot authSnapshot,
             String token,
             int attemptNumber,
@@ -217,7 +227,7 @@ final class Authenticator {
             callback.onSuccess(AuthenticateResponse.newBuilder().setToken(token).build());
         } else if (attemptNumber < MAX_ATTEMPTS) {
             LOG.info("revision when password checked is obsolete, retrying");
-            checkPassword(request, attemptNumber + 1, callback);
+            checkPassword(request, origin, attemptNumber + 1, callback);
         } else {
             callback.onError(Refusal.OLD_AUTH_REVISION);
         }

@@ -158,7 +158,7 @@ public final class LocalNode implements Node {
 
     @Override
     public void authenticate(AuthenticateRequest request, Callback<AuthenticateResponse> callback) {
-        handlers.authenticator().authenticate(request, callback);
+        handlers.authenticator().authenticate(request, authorizer.origin(), callback);
     }
 
     @Override

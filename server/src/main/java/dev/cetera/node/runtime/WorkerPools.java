@@ -23,8 +23,8 @@ final class WorkerPools {
     /// The queue limit for long reads. Further ones are rejected with `TOO_MANY_REQUESTS`.
     private static final int MAX_WAITING = 10_000;
 
-    /// The queue limit for password operations, per hashing thread.
-    private static final int MAX_PASSWORDS_WAITING = 64;
+    /// The queue limit for password operations. All clients log in at once when a fault ends.
+    private static final int MAX_PASSWORDS_WAITING = 10_000;
 
     /// The queue limit for maintenance operations, each of which takes time proportional to the backend's size.
     private static final int MAX_MAINTENANCE_WAITING = 16;
@@ -54,14 +54,14 @@ final class WorkerPools {
         longReadPool = Executors.newCachedThreadPool(threadFactory("worker")); // the scheduler bounds its threads
         longReadExecutor =
                 BlockingExecutor.forScans(new ScanScheduler(longReadPool, threads, MAX_WAITING), onFatalError);
-        // A hash occupies a core for tens of milliseconds. Half of the cores drain a full queue in a few seconds.
+        // A hash occupies a core for tens of milliseconds. Half of the cores stay free for other work.
         int passwordThreads = Math.max(1, threads / 2);
         passwordPool = new ThreadPoolExecutor(
                 passwordThreads,
                 passwordThreads,
                 0,
                 SECONDS,
-                new ArrayBlockingQueue<>(passwordThreads * MAX_PASSWORDS_WAITING),
+                new ArrayBlockingQueue<>(MAX_PASSWORDS_WAITING),
                 threadFactory("password"));
         passwordExecutor = new BlockingExecutor(passwordPool, onFatalError);
         // The backend has a single writer, so more threads would only block each other.

@@ -6,12 +6,14 @@ import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cetera.node.Availability;
 import dev.cetera.node.Callback;
+import dev.cetera.node.Caller;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.Redirection;
 import dev.cetera.rpc.RequestParser;
 import dev.cetera.rpc.call.ClientRequest;
 import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.ResponseHeaders;
+import dev.cetera.rpc.interceptor.CallCredential;
 import dev.cetera.rpc.interceptor.CallerContext;
 import dev.cetera.rpc.interceptor.MetricsInterceptor;
 import io.grpc.Metadata;
@@ -51,7 +53,9 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
             ServerCall<InputStream, LeaseKeepAliveResponse> call, Metadata metadata) {
         call.setOnReadyThreshold(1); // ready only when all responses have been written
         call.request(MAX_IN_FLIGHT);
-        var stream = new Stream(call, node.asCaller(CallerContext.of(call)));
+        var caller = CallerContext.of(call);
+        var simpleToken = caller instanceof Caller.User ? CallCredential.tokenOf(metadata) : null;
+        var stream = new Stream(call, node.asCaller(caller), simpleToken);
         if (MetricsInterceptor.requiresLeader(metadata)) {
             node.addNoLeaderListener(stream.noLeaderListener);
         }
@@ -67,6 +71,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         private final ServerCall<InputStream, LeaseKeepAliveResponse> call;
         /// The node, bound to the caller's identity.
         private final Node callerNode;
+        private final @Nullable String simpleToken;
         private final Runnable noLeaderListener = this::endWithoutLeader;
         private final Runnable availabilityListener = this::redirectIfUnavailable;
 
@@ -90,7 +95,8 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         @GuardedBy("this")
         private boolean closed;
 
-        Stream(ServerCall<InputStream, LeaseKeepAliveResponse> call, Node callerNode) {
+        Stream(ServerCall<InputStream, LeaseKeepAliveResponse> call, Node callerNode, @Nullable String simpleToken) {
+            this.simpleToken = simpleToken;
             this.call = call;
             this.callerNode = callerNode;
         }
@@ -148,6 +154,9 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
                 if (!isFirstForLease) {
                     return;
                 }
+            }
+            if (simpleToken != null) {
+                node.resolveToken(simpleToken, Callback.noop()); // as in etcd 3.7, this keeps it from expiring
             }
             callerNode.leaseRenew(renewal.lease, renewal);
         }
