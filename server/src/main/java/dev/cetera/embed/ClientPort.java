@@ -143,7 +143,8 @@ final class ClientPort implements AutoCloseable {
                 metrics.v2,
                 TimeSource.system(),
                 member.interceptor()));
-        node.availability().addListener(port::requestReconnects);
+        node.health()
+                .addListener(() -> port.requestReconnects(node.availability().shouldClientsReconnect()));
         var router = OpsRoutes.forClientPort(node, metrics, onLogLevelChange);
         port.serve(registry, config.profiling() == Profiling.SERVED ? OpsRoutes.withPprof(router) : router);
     }

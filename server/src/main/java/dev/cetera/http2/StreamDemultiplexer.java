@@ -10,6 +10,7 @@ import dev.cetera.net.ListenOptions.ServedProtocols;
 import dev.cetera.net.SendBufferMeter;
 import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.ClientConnection;
+import dev.cetera.rpc.ConnectionUse;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
@@ -25,6 +26,7 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.util.AttributeKey;
 import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
 import java.util.Objects;
@@ -35,6 +37,8 @@ import org.jspecify.annotations.Nullable;
 /// browsers and `curl` also use HTTP/2, every other stream is a plain HTTP request and gets an [HttpStreamChannel].
 /// Cleartext HTTP/2 serves gRPC only. Confined to the connection's event loop.
 public final class StreamDemultiplexer extends Http2FrameListenerDecorator implements Http2StreamWriter.Calls {
+    public static final AttributeKey<ConnectionUse> USE = AttributeKey.valueOf(StreamDemultiplexer.class, "use");
+
     /// The maximum number of concurrent plain HTTP requests on one connection. It does not apply to gRPC calls.
     private static final int MAX_HTTP_STREAMS = 100;
 
@@ -103,7 +107,10 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
 
     private static Attributes attributes(
             Channel channel, ChunkedResponseSink sink, UnsentAccount unsent, @Nullable SSLSession session) {
+        var use = new ConnectionUse();
+        channel.attr(USE).set(use);
         var attributes = Attributes.newBuilder()
+                .set(ConnectionUse.KEY, use)
                 .set(ChunkedResponseSink.KEY, sink)
                 .set(ChunkedResponseSink.UNSENT, unsent)
                 .set(ClientConnection.KEY, ClientConnection.of(channel.remoteAddress(), session))

@@ -350,9 +350,9 @@ public final class MuxListener implements AutoCloseable {
                 .toList();
     }
 
-    /// Asks some more clients to connect again. Call it at each tick for as long as they should move.
-    public void requestReconnects() {
-        reconnectRequests.tick();
+    /// Asks some more clients to connect again, if they should move. Call it at each tick.
+    public void requestReconnects(boolean shouldMove) {
+        reconnectRequests.tick(shouldMove);
     }
 
     /// Aborts the current connections, and with them their streams, without waiting. Clients may connect again.

@@ -1,6 +1,7 @@
 package dev.cetera.listener;
 
 import dev.cetera.http.GracefulCloseHandler;
+import dev.cetera.http2.StreamDemultiplexer;
 import dev.cetera.net.TlsState;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelId;
@@ -20,6 +21,9 @@ final class ReconnectRequests {
     /// A client comes back until its balancer has dropped this member, so the request is repeated.
     private static final long ROUND_NANOS = 1_000_000_000;
 
+    /// The first round waits until the watch streams have been examined.
+    private static final long FIRST_ROUND_NANOS = 500_000_000;
+
     /// Bounds the rate of TLS handshakes that follow.
     private static final int MAX_PER_TICK = 50;
 
@@ -28,22 +32,29 @@ final class ReconnectRequests {
     private final ChannelGroup grpcConnections;
     private final ChannelGroup httpConnections;
     private final ArrayDeque<ChannelId> round = new ArrayDeque<>();
-    private long nextRoundNanos = System.nanoTime();
+    private long nextRoundNanos;
+    private boolean isActive;
 
     ReconnectRequests(ChannelGroup grpcConnections, ChannelGroup httpConnections) {
         this.grpcConnections = grpcConnections;
         this.httpConnections = httpConnections;
     }
 
-    void tick() {
+    void tick(boolean shouldMove) {
         long now = System.nanoTime();
+        if (!shouldMove || !isActive) {
+            isActive = shouldMove;
+            nextRoundNanos = now + FIRST_ROUND_NANOS;
+            round.clear();
+            return;
+        }
         if (round.isEmpty() && now - nextRoundNanos >= 0) {
             nextRoundNanos = now + ROUND_NANOS;
             httpConnections.stream()
                     .filter(ReconnectRequests::canReconnect)
                     .forEach(GracefulCloseHandler::closeAfterNextResponse);
             grpcConnections.stream()
-                    .filter(connection -> !connection.hasAttr(ASKED) && canReconnect(connection))
+                    .filter(connection -> !connection.hasAttr(ASKED) && mayMove(connection) && canReconnect(connection))
                     .forEach(connection -> round.add(connection.id()));
         }
         for (int i = 0; i < MAX_PER_TICK && !round.isEmpty(); i++) {
@@ -53,6 +64,11 @@ final class ReconnectRequests {
                 var _ = connection.close(); // gRPC's handler sends GOAWAY, and waits for the open calls
             }
         }
+    }
+
+    private static boolean mayMove(Channel connection) {
+        var use = connection.attr(StreamDemultiplexer.USE).get();
+        return use != null && use.mayMove();
     }
 
     /// A connection outlives its certificates, with which no new one could be made.

@@ -47,8 +47,9 @@ public final class Availability {
     /// What a member that cannot serve knows about the other voters.
     ///
     /// @param mayServe false if they are known to have no quorum without this member
+    /// @param isAnyServing whether one of them is known to serve
     /// @param haveFailover whether all of them take part in failover
-    public record Peers(boolean mayServe, boolean haveFailover) {}
+    public record Peers(boolean mayServe, boolean isAnyServing, boolean haveFailover) {}
 
     /// One attempt of a call.
     ///
@@ -69,7 +70,7 @@ public final class Availability {
     private final Set<Runnable> listeners = new LinkedHashSet<>();
     private final RetryTracker retries = new RetryTracker();
     private volatile State state = State.SERVING;
-    private volatile Peers peers = new Peers(true, true);
+    private volatile Peers peers = new Peers(true, false, true);
     private boolean isClosed;
 
     /// Creates the state of a member that serves.
@@ -90,6 +91,12 @@ public final class Availability {
     /// Returns whether this member cannot serve, and another may.
     public boolean isRedirecting() {
         return state.reason() != null && peers.mayServe();
+    }
+
+    /// Returns whether clients should give up their connections. That needs evidence that another member serves: a
+    /// balancer without one refuses connections, and gRPC's backoff then outlasts the fault.
+    public boolean shouldClientsReconnect() {
+        return isRedirecting() && peers.isAnyServing();
     }
 
     public Peers peers() {

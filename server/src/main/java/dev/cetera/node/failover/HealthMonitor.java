@@ -121,6 +121,7 @@ final class HealthMonitor {
         boolean isAnyServing = links.peers().stream().anyMatch(id -> survey.resultOf(id) == PeerSurvey.Result.SERVING);
         return new Availability.Peers(
                 isAnyServing || isQuorum(raft, this::mayServe),
+                isAnyServing || state == State.DISK_STALLED || links.anyReport(HealthReport::isServing),
                 links.peers().stream().allMatch(transport::supportsFailover));
     }
 

@@ -108,14 +108,26 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         metrics.recordRequest(type, headers.get(MetadataKeys.CLIENT_VERSION));
         var countingCall = new CountingCall<>(call, node, metrics, counters, type == MethodType.UNARY, inFlight);
         if (type != MethodType.BIDI_STREAMING && !node.hasLeader() && requiresLeader(headers)) {
-            // etcd's client does not repeat a write after the error for a missing leader.
-            boolean redirects = type == MethodType.UNARY
-                    && Redirection.isGoClient(headers)
-                    && node.availability().redirectsWithoutLeader(Redirection.attempt(call, headers, ByteString.EMPTY));
-            countingCall.close(redirects ? Redirection.STATUS : Refusal.NO_LEADER.status(), new Metadata());
+            countingCall.close(statusWithoutLeader(call, headers), new Metadata());
             return new ServerCall.Listener<>() {};
         }
         return new CountingListener<>(next.startCall(countingCall, headers), countingCall);
+    }
+
+    private Status statusWithoutLeader(ServerCall<Q, A> call, Metadata headers) {
+        var availability = node.availability();
+        if (type != MethodType.UNARY || !Redirection.isGoClient(headers) || !availability.isRedirecting()) {
+            return Refusal.NO_LEADER.status();
+        }
+        // A client with credentials logs in before it resumes a redirected watch, which a missing leader would end.
+        if (!node.isAuthEnabled()
+                && "Authenticate".equals(call.getMethodDescriptor().getBareMethodName())) {
+            return Refusal.AUTH_NOT_ENABLED.status();
+        }
+        // etcd's client does not repeat a write after the error for a missing leader.
+        return availability.redirectsWithoutLeader(Redirection.attempt(call, headers, ByteString.EMPTY))
+                ? Redirection.STATUS
+                : Refusal.NO_LEADER.status();
     }
 
     private static final class CountingCall<Q, A> extends SimpleForwardingServerCall<Q, A> {

@@ -6,6 +6,7 @@ import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.rpc.ClientConnection;
+import dev.cetera.rpc.ConnectionUse;
 import dev.cetera.rpc.Redirection;
 import dev.cetera.rpc.ReleaseErrors;
 import dev.cetera.rpc.RequestParser;
@@ -83,6 +84,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
 
     private boolean flushScheduled;
     private boolean hasHadWatch;
+    private boolean isStaying;
 
     /// Also read by the thread that resolves a token.
     private volatile boolean ended;
@@ -285,9 +287,17 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
             case EXACT -> hub.isResumable(stream);
             case GO_CLIENT -> canGoClientReopen() && hub.isResumable(stream) && !hub.mayRepeatEvent(stream);
         };
+        setStaying(!isHarmless);
         if (isHarmless) {
             dispatcher.context().availability().countRefusal();
             end(hub, Redirection.STATUS);
+        }
+    }
+
+    private void setStaying(boolean stays) {
+        if (stays != isStaying) {
+            isStaying = stays;
+            ConnectionUse.of(call).addStayingWatches(stays ? 1 : -1);
         }
     }
 
@@ -310,6 +320,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
 
     private void close(WatchHub hub) {
         ended = true;
+        setStaying(false);
         if (stream != null) {
             hub.close(stream);
             stream = null;

@@ -192,6 +192,9 @@ class FailoverTest {
         assertThat(events).isEmpty();
         cluster.advanceTime(400);
         assertThat(events).containsExactly("refused");
+        assertThat(availability.shouldClientsReconnect())
+                .as("no other member is known to serve")
+                .isFalse();
 
         cluster.advanceTime(10_000);
         cluster.heal();

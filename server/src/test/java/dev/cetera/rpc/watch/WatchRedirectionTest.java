@@ -1,19 +1,27 @@
 package dev.cetera.rpc.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.AuthGrpc;
+import dev.cetera.api.etcdserverpb.AuthenticateRequest;
+import dev.cetera.api.etcdserverpb.LeaseGrpc;
+import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.node.Availability;
 import dev.cetera.rpc.MetadataKeys;
+import dev.cetera.testkit.Await;
+import io.grpc.CallOptions;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class WatchRedirectionTest {
@@ -59,16 +67,72 @@ class WatchRedirectionTest {
         try (var server = WatchTestServer.start()) {
             var channel = server.server.channel();
             var client = watch(channel, "key", new Metadata());
-            var disconnected = new CompletableFuture<Boolean>();
-            channel.notifyWhenStateChanged(ConnectivityState.READY, () -> disconnected.complete(true));
-
-            server.server.port.requestReconnects();
-            assertThat(disconnected).succeedsWithin(Duration.ofMinutes(1));
+            requestReconnectsUntilIdle(server, channel);
             var next = watch(channel, "key", new Metadata());
             server.put("key", "value");
             for (var stream : List.of(client, next)) {
                 assertThat(stream.next().getEventsCount()).isEqualTo(1);
                 stream.cancelCall();
+            }
+        }
+    }
+
+    private static void requestReconnectsUntilIdle(WatchTestServer server, ManagedChannel channel) {
+        Await.await("the client has got GOAWAY", Duration.ofMinutes(1), () -> {
+            server.server.port.requestReconnects(true);
+            return channel.getState(false) != ConnectivityState.READY;
+        });
+    }
+
+    @Test
+    void aClientThatRenewsALeaseIsNotMovedAwayFromItsWatch() throws Exception {
+        try (var server = WatchTestServer.start()) {
+            var waiter = NettyChannelBuilder.forAddress(server.server.address())
+                    .usePlaintext()
+                    .build();
+            try {
+                var keepAlive = ClientCalls.blockingBidiStreamingCall(
+                        waiter, LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT);
+                keepAlive.write(LeaseKeepAliveRequest.getDefaultInstance());
+                var staying = watch(waiter, "lock", new Metadata());
+                var redirectable = new Metadata();
+                redirectable.put(MetadataKeys.FAILOVER, "true");
+                var other = server.server.channel();
+                var moving = watch(other, "key", redirectable);
+                server.availability().set(Availability.State.NO_QUORUM);
+                assertThat(moving.awaitStatus().getDescription()).isEqualTo(Refusal.REDIRECTED);
+
+                requestReconnectsUntilIdle(server, other);
+                server.put("lock", "after the round");
+                assertThat(staying.next().getEventsCount()).isEqualTo(1);
+                assertThat(waiter.getState(false)).isEqualTo(ConnectivityState.READY);
+                staying.cancelCall();
+                requestReconnectsUntilIdle(server, waiter);
+            } finally {
+                waiter.shutdownNow();
+            }
+        }
+    }
+
+    @Test
+    void aLoginLearnsWithoutALeaderThatAuthenticationIsOff() throws Exception {
+        try (var server = WatchTestServer.start()) {
+            server.server.node.hasLeader = false;
+            server.server.node.availability().set(Availability.State.NO_QUORUM);
+            var channel = NettyChannelBuilder.forAddress(server.server.address())
+                    .usePlaintext()
+                    .userAgent("grpc-go/1.0")
+                    .build();
+            var headers = new Metadata();
+            headers.put(MetadataKeys.CLIENT_VERSION, "3.7");
+            headers.put(MetadataKeys.HAS_LEADER, "true");
+            var auth = AuthGrpc.newBlockingStub(channel)
+                    .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+            try {
+                assertThatThrownBy(() -> auth.authenticate(AuthenticateRequest.getDefaultInstance()))
+                        .hasMessageContaining(Refusal.AUTH_NOT_ENABLED.text());
+            } finally {
+                channel.shutdownNow();
             }
         }
     }
