@@ -1,5 +1,6 @@
 package dev.cetera.http2;
 
+import dev.cetera.rpc.GrpcTimeout;
 import dev.cetera.rpc.MetadataKeys;
 import dev.cetera.rpc.MethodTraits;
 import io.grpc.Metadata;
@@ -26,14 +27,10 @@ record GrpcRequestHeaders(
     /// The timeout of a call without a deadline.
     static final long NO_TIMEOUT = Long.MAX_VALUE;
 
-    /// Marks a timeout that cannot be parsed.
-    private static final long INVALID_TIMEOUT = -1;
-
     static final AsciiString GRPC = AsciiString.cached("application/grpc");
     private static final AsciiString GRPC_PROTO = AsciiString.cached("application/grpc+proto");
     private static final AsciiString ENCODING = AsciiString.cached("grpc-encoding");
     private static final AsciiString TIMEOUT = AsciiString.cached("grpc-timeout");
-    private static final int MAX_TIMEOUT_DIGITS = 8;
 
     /// A longer timeout is treated as none. In milliseconds, this value fits into the eight digits that gRPC allows.
     private static final long MAX_TIMEOUT_NANOS = TimeUnit.DAYS.toNanos(1);
@@ -53,7 +50,7 @@ record GrpcRequestHeaders(
             return null;
         }
         long timeoutNanos = parseTimeout(request.get(TIMEOUT));
-        if (timeoutNanos == INVALID_TIMEOUT) {
+        if (timeoutNanos == GrpcTimeout.INVALID) {
             return null;
         }
         var metadataValues = new @Nullable CharSequence[RETAINED_NAMES.length];
@@ -66,7 +63,7 @@ record GrpcRequestHeaders(
     /// Returns the timeout of any call, or [#NO_TIMEOUT] if it is absent or invalid.
     static long timeoutNanos(Http2Headers request) {
         long nanos = parseTimeout(request.get(TIMEOUT));
-        return nanos == INVALID_TIMEOUT ? NO_TIMEOUT : nanos;
+        return nanos == GrpcTimeout.INVALID ? NO_TIMEOUT : nanos;
     }
 
     private static boolean isSupported(Http2Headers request) {
@@ -80,30 +77,7 @@ record GrpcRequestHeaders(
     }
 
     private static long parseTimeout(@Nullable CharSequence text) {
-        if (text == null) {
-            return NO_TIMEOUT;
-        }
-        int digits = text.length() - 1;
-        if (digits < 1 || digits > MAX_TIMEOUT_DIGITS) {
-            return INVALID_TIMEOUT;
-        }
-        long number = 0;
-        for (int i = 0; i < digits; i++) {
-            int digit = text.charAt(i) - '0';
-            if (digit < 0 || digit > 9) {
-                return INVALID_TIMEOUT;
-            }
-            number = number * 10 + digit;
-        }
-        long nanos = switch (text.charAt(digits)) {
-            case 'n' -> number;
-            case 'u' -> TimeUnit.MICROSECONDS.toNanos(number);
-            case 'm' -> TimeUnit.MILLISECONDS.toNanos(number);
-            case 'S' -> TimeUnit.SECONDS.toNanos(number);
-            case 'M' -> TimeUnit.MINUTES.toNanos(number);
-            case 'H' -> TimeUnit.HOURS.toNanos(number);
-            default -> INVALID_TIMEOUT;
-        };
+        long nanos = text == null ? NO_TIMEOUT : GrpcTimeout.parse(text);
         return nanos > MAX_TIMEOUT_NANOS ? NO_TIMEOUT : nanos;
     }
 

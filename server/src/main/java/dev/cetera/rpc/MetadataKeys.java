@@ -1,7 +1,6 @@
 package dev.cetera.rpc;
 
 import io.grpc.Metadata;
-import io.grpc.internal.GrpcUtil;
 import java.util.List;
 
 /// The metadata keys that the services read. A transport may drop all other metadata.
@@ -30,7 +29,7 @@ public final class MetadataKeys {
     public static final Metadata.Key<String> FAILOVER = key("cetera-failover");
 
     /// The call's timeout in nanoseconds. The transport handles it, so it is not in [#ALL].
-    public static final Metadata.Key<Long> TIMEOUT = GrpcUtil.TIMEOUT_KEY;
+    public static final Metadata.Key<Long> TIMEOUT = Metadata.Key.of("grpc-timeout", new GrpcTimeout());
 
     /// The keys that describe the client's library, and not its request.
     public static final List<Metadata.Key<String>> LIBRARY = List.of(CLIENT_VERSION, USER_AGENT, FAILOVER);
