@@ -94,7 +94,7 @@ final class WatchSenderTest {
                 new RpcLimits(128, 1 << 20),
                 dispatcher,
                 WatchCall.LeaderRequirement.NOT_REQUIRED,
-                false,
+                WatchCall.Resumption.NONE,
                 RequestInterceptor.NONE);
         watch.begin();
         return watch;
