@@ -169,6 +169,8 @@ public final class BackgroundTasks {
 
     /// Runs the tasks that are due on every tick.
     public void tick(long nowNanos) {
+        // A client reopens its keep-alive stream elsewhere after this timeout, so a late one can cost it a lease.
+        leaderForwarder.expire(nowNanos);
         leaderForwarder.tick();
         noLeaderNotifier.tick(nowNanos);
         appliedIndexWaiters.expire(nowNanos);
@@ -183,7 +185,6 @@ public final class BackgroundTasks {
 
     /// Runs the tasks that are due every 500 ms.
     public void sweep(long nowNanos) {
-        leaderForwarder.expire(nowNanos);
         leaseRenewer.expire(nowNanos);
         leaseExpiry.revokeExpired(nowNanos);
         leaseCheckpointer.check(nowNanos);

@@ -63,6 +63,11 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         }
         if (Redirection.isRetried(metadata)) {
             node.availability().addListener(stream.availabilityListener);
+        } else if (MetricsInterceptor.requiresLeader(metadata)
+                && !node.hasLeader()
+                && node.availability().isRedirecting()) {
+            // At once, as in etcd: jetcd has time for only a few attempts at its endpoints before a lease expires.
+            stream.endWithoutLeader();
         }
         return stream;
     }
