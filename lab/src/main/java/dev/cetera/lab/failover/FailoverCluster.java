@@ -50,6 +50,7 @@ public final class FailoverCluster implements AutoCloseable {
 
     public Cluster start(List<Program> programs) throws IOException {
         cluster.start(programs).registerIds(network);
+        cluster.members().forEach(member -> network.registerProcess(member.pid(), member.name()));
         return cluster;
     }
 

@@ -2,6 +2,7 @@ package dev.cetera.lab.proxy;
 
 import java.io.IOException;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -27,6 +28,7 @@ public final class Network implements AutoCloseable {
     private final Map<Link, Conditions> conditions = new HashMap<>();
     /// Endpoint names by member ID. Concurrent, unlike the other fields, because it is read for every chunk.
     private final Map<String, String> names = new ConcurrentHashMap<>();
+    private final Map<Long, String> processNames = new ConcurrentHashMap<>();
     private final Set<ProxyConnection> connections = new HashSet<>();
     private final List<Proxy> proxies = new ArrayList<>();
     private final Map<String, Integer> snapshotsTo = new HashMap<>();
@@ -49,6 +51,19 @@ public final class Network implements AutoCloseable {
     /// Registers `name` for the member whose hexadecimal ID is `memberId`.
     public void register(String memberId, String name) {
         names.put(memberId.toLowerCase(Locale.ROOT), name);
+    }
+
+    /// Attributes the lease requests of a process to `name`. etcd's do not name their sender, and would pass a cut.
+    public void registerProcess(long pid, String name) {
+        processNames.put(pid, name);
+    }
+
+    String processNameOf(Socket accepted) throws IOException {
+        return processNames.isEmpty()
+                ? UNKNOWN
+                : SocketOwners.find(accepted, processNames.keySet())
+                        .map(processNames::get)
+                        .orElse(UNKNOWN);
     }
 
     /// Starts a peer proxy from `serverSocket` to the server `to`, which listens on the loopback `port`.

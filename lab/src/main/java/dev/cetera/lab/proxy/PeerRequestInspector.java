@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the reading thread, except for [#carriesSnapshot].
 final class PeerRequestInspector {
     private static final String SENDER_HEADER = "\r\nx-server-from:";
+    private static final String LEASE_REQUEST = "POST /leases";
     private static final String SNAPSHOT_REQUEST = "post /raft/snapshot ";
     private static final String RESUMABLE_SNAPSHOT_REQUEST = "post /raft/snapshot/parts ";
 
@@ -23,6 +24,11 @@ final class PeerRequestInspector {
     private @Nullable String unreportedSenderId;
     private volatile boolean hasSnapshot;
     private boolean unreportedSnapshot;
+
+    static boolean startsLeaseRequest(byte[] bytes, int length) {
+        return new String(bytes, 0, Math.min(length, LEASE_REQUEST.length()), StandardCharsets.ISO_8859_1)
+                .equals(LEASE_REQUEST);
+    }
 
     void inspect(byte[] bytes, int length) {
         if (senderId != null && hasSnapshot) {

@@ -99,11 +99,13 @@ final class Pipe {
         }
     }
 
-    private void inspect(byte[] bytes, int length) {
+    private void inspect(byte[] bytes, int length) throws IOException {
         peerRequestInspector.inspect(bytes, length);
         String memberId = peerRequestInspector.pollSenderId();
         if (memberId != null) {
             proxyConnection.identify(memberId);
+        } else if (PeerRequestInspector.startsLeaseRequest(bytes, length)) {
+            proxyConnection.identifyByProcess();
         }
         if (peerRequestInspector.pollSnapshotStarted()) {
             network.onSnapshotStarted(proxyConnection.to());

@@ -15,7 +15,7 @@ final class ProxyConnection {
     private final Pipe requestPipe;
     private final Pipe responsePipe;
     private volatile boolean closed;
-    private final String from;
+    private volatile String from;
     private final String to;
     /// The member ID from the caller's requests, or null until one has been seen.
     private volatile @Nullable String senderId;
@@ -56,6 +56,12 @@ final class ProxyConnection {
         senderId = memberId;
         if (isRefused()) {
             reset();
+        }
+    }
+
+    void identifyByProcess() throws IOException {
+        if (from().equals(Network.UNKNOWN)) {
+            from = network.processNameOf(clientSocket);
         }
     }
 

@@ -8,9 +8,12 @@ import dev.cetera.testkit.Await;
 import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.net.StandardProtocolFamily;
+import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -96,6 +99,21 @@ class NetworkTest {
         assertThat(receive(clientSide, 6)).isEqualTo("answer");
         serverSide.close();
         assertThat(clientSide.getInputStream().read()).isEqualTo(-1);
+    }
+
+    @Test
+    void leaseRequestWithoutSenderIsAttributedToItsProcess() throws Exception {
+        var proxied = new ProxiedServer(Network.UNKNOWN);
+        network.registerProcess(ProcessHandle.current().pid(), "a");
+        network.set("a", "b", Conditions.SILENT);
+        // An IPv4 socket, as Go opens it.
+        var clientSide = scope.closing(SocketChannel.open(StandardProtocolFamily.INET));
+        clientSide.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), proxied.proxy.listenPort()));
+        Socket serverSide = proxied.accept();
+        send(clientSide.socket(), "POST /leases");
+        assertSilence(serverSide);
+        network.heal();
+        assertThat(receive(serverSide, 12)).isEqualTo("POST /leases");
     }
 
     @Test
