@@ -101,6 +101,11 @@ final class Haproxy {
         command("enable health {server}");
     }
 
+    /// Drops the first member until its next successful check.
+    void dropFirstMember() throws IOException {
+        command("set server {server} health down");
+    }
+
     boolean hasDroppedFirstMember() throws IOException {
         var row = "tcp," + members.getFirst().name() + ",";
         return command("show stat").lines().anyMatch(line -> line.startsWith(row) && line.contains(",DOWN"));

@@ -31,6 +31,10 @@ public enum MemberFault {
         return !hitsLeader() || this == LEADER_HOST_LOST || this == LEADER_ISOLATED;
     }
 
+    boolean isGracefulStop() {
+        return this == LEADER_STOPPED || this == ROLLING_RESTART;
+    }
+
     boolean hitsLeader() {
         return name().startsWith("LEADER") || this == ROLLING_RESTART;
     }

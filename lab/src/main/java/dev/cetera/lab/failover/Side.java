@@ -89,6 +89,11 @@ final class Side {
             throws Exception {
         log("injecting " + scenario.fault());
         deployment.faults.inject(scenario.fault(), deployment.victim());
+        if (scenario.fault().isGracefulStop()) {
+            // The timeline starts at the exit. etcd closes its listener a request timeout before that, so the balancer
+            // has dropped it by now. Only a faster program's calls would meet the time until the next checks.
+            haproxy.dropFirstMember();
+        }
         faultNanos = System.nanoTime();
         var recoveries = new FutureTask<Map<Route, String>>(
                 () -> scenario.measuresGains() ? new RecoveryProbe().run(workload.applications(), haproxy) : Map.of());
