@@ -26,8 +26,10 @@ import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
 import dev.cetera.api.etcdserverpb.SnapshotRequest;
 import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.listener.TestServer;
+import dev.cetera.node.Availability;
 import dev.cetera.node.Callback;
 import dev.cetera.rpc.FakeCall;
+import dev.cetera.rpc.MetadataKeys;
 import dev.cetera.rpc.call.RequestInterceptor;
 import io.grpc.CallOptions;
 import io.grpc.Metadata;
@@ -179,6 +181,23 @@ final class MaintenanceAndLeaseTest {
         server.node.noLeaderListeners.forEach(Runnable::run);
         assertThat(call.awaitStatusCode()).isEqualTo(Status.Code.UNAVAILABLE);
         assertThat(server.node.noLeaderListeners).isEmpty();
+    }
+
+    @Test
+    void aKeepAliveStreamThatNeedsALeaderIsRefusedAtOnceByACutOffMember() throws Exception {
+        var headers = new Metadata();
+        headers.put(MetadataKeys.HAS_LEADER, "true");
+        server.node.hasLeader = false;
+        server.node.availability().set(Availability.State.NO_QUORUM);
+        try {
+            var call = new FakeCall<LeaseKeepAliveResponse>();
+            var _ = new KeepAliveStream(server.node, 1000, RequestInterceptor.NONE).startCall(call, headers);
+            assertThat(server.node.noLeaderListeners).isEmpty();
+            assertThat(call.awaitStatusCode()).isEqualTo(Status.Code.UNAVAILABLE);
+        } finally {
+            server.node.hasLeader = true;
+            server.node.availability().set(Availability.State.SERVING);
+        }
     }
 
     @Test
