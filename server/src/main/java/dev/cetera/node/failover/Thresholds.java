@@ -37,7 +37,8 @@ record Thresholds(
 
     static Thresholds of(MemberConfig config) {
         int election = config.electionTicks();
-        int hung = (int) (TimeUnit.NANOSECONDS.toMillis(config.requestTimeoutNanos()) / config.tickMillis());
+        int hung =
+                (int) (TimeUnit.NANOSECONDS.toMillis(config.requestTimeoutNanos()) / Math.max(1, config.tickMillis()));
         return new Thresholds(
                 election / 5,
                 election / 2 + 1,
