@@ -22,6 +22,7 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class WatchRedirectionTest {
@@ -94,6 +95,7 @@ class WatchRedirectionTest {
                 var keepAlive = ClientCalls.blockingBidiStreamingCall(
                         waiter, LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT);
                 keepAlive.write(LeaseKeepAliveRequest.getDefaultInstance());
+                assertThat(keepAlive.read(1, TimeUnit.MINUTES)).isNotNull();
                 var staying = watch(waiter, "lock", new Metadata());
                 var redirectable = new Metadata();
                 redirectable.put(MetadataKeys.FAILOVER, "true");
