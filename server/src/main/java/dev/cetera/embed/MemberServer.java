@@ -66,6 +66,9 @@ final class MemberServer {
     /// Whether the member may still decide to warm up before it serves, or is doing so.
     private volatile boolean delaysClients;
 
+    /// Completes when [#start] returns or throws.
+    private final CompletableFuture<Void> startEnded = new CompletableFuture<>();
+
     private volatile boolean closed;
 
     MemberServer(Config config, Supplier<EventLoops> eventLoops) {
@@ -89,6 +92,8 @@ final class MemberServer {
             close(true);
             undoFirstStart();
             throw error;
+        } finally {
+            startEnded.complete(null);
         }
     }
 
@@ -231,6 +236,8 @@ final class MemberServer {
         if (start != null && (cause instanceof StartException || isRemovedBeforeServing)) {
             // Wait for the future to fail, so that `close` does not fail it with a different cause.
             var _ = serving.exceptionally(_ -> null).join();
+            // A start that binds a port on closed event loops would wait forever.
+            startEnded.join();
             close(true);
             start.removeFilesIfUnused();
         }
