@@ -147,8 +147,7 @@ public record RecoveryPlan(MemberReport self, List<Member> members, Map<Long, Pe
     }
 
     /// The order does not depend on the member that plans, so all survivors choose the same one. In a tie, a running
-    /// etcd
-    /// comes last, because it cannot recover.
+    /// etcd comes last, because it cannot recover.
     private Member mostAdvanced() {
         return survivors().stream()
                 .min(Comparator.comparing((Member member) ->
