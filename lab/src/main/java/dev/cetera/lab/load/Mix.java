@@ -12,7 +12,6 @@ import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -41,8 +40,7 @@ final class Mix {
     private final List<Program> programs;
     private final Figures figures;
 
-    /// The p99 of the first program under each load.
-    private final Map<Kind, Double> p99Millis = new EnumMap<>(Kind.class);
+    
 
     private boolean goalsHold = true;
 
@@ -135,17 +133,10 @@ final class Mix {
         }
 
         private void warmUp() throws InterruptedException {
-            var endpoints = List.of(cluster.leader().endpoint());
-            var clients = new ArrayList<WellBehavedClient>();
-            try {
-                for (int i = 0; i < options.warmUpClients; i++) {
-                    clients.add(new WellBehavedClient(endpoints));
-                    clients.getLast().start();
-                }
-                Stopwatch.sleep(warmUpSeconds);
-            } finally {
-                clients.forEach(WellBehavedClient::close);
-            }
+            try (var client = new WellBehavedClient(List.of(cluster.leader().endpoint()))) {
+client.start();
+Stopwatch.sleep(warmUpSeconds);
+}
         }
 
         /// Runs the loads for the selected time, and until a deletion has ended. Returns the peak of the resources.
@@ -245,11 +236,6 @@ final class Mix {
             }
             if (p99 > MAX_P99_MILLIS) {
                 misses.add("p99 above " + MAX_P99_MILLIS + " ms");
-            }
-            if (program.equals(programs.getFirst())) {
-                p99Millis.put(kind, p99);
-            } else if (client.errors().isEmpty() && p99Millis.getOrDefault(kind, 0.0) > p99) {
-                missed(programs.getFirst(), kind, "p99 above that of " + program.name());
             }
         }
 

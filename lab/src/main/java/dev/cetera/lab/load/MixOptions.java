@@ -49,10 +49,7 @@ final class MixOptions {
             description = "With --mix: repeat the deletions, compact, and print the members' resources 30 times.")
     boolean soak;
 
-    @Option(
-            names = "--warm-up-clients",
-            description = "Well-behaved clients in the warm-up of --mix (default: ${DEFAULT-VALUE}).")
-    int warmUpClients = 1;
+    
 
     @Option(names = "--readers", description = "Connections of the load readers (default: ${DEFAULT-VALUE}).")
     int readers = 12_000;
@@ -76,7 +73,7 @@ final class MixOptions {
     int quotaMib = 2048;
 
     boolean areValid() {
-        return IntStream.of(readers, watchKeys, scanKeys, revokeKeys, deleteKeys, quotaMib, warmUpClients)
+        return IntStream.of(readers, watchKeys, scanKeys, revokeKeys, deleteKeys, quotaMib)
                         .allMatch(size -> size > 0)
                 && !(soak && loads.isEmpty());
     }

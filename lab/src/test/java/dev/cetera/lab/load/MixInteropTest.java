@@ -15,7 +15,7 @@ class MixInteropTest {
                 new Pauses(Commands.serverOptions()),
                 "--dir=" + dir,
                 "--mix=all,delete",
-                "--warm-up-clients=2",
+                
                 "--soak",
                 "--least=2",
                 "--warm-up=0",

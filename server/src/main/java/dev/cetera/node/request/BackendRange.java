@@ -7,12 +7,9 @@ import dev.cetera.node.Callback;
 import dev.cetera.node.StreamedRange;
 import dev.cetera.schema.KeyValue;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 
 /// A [StreamedRange] that reads from the store. Thread-safe: the underlying cursor has its own lock.
-///
-/// @param shouldYield see [YieldPolicy]
-record BackendRange(RangeCursor cursor, BlockingExecutor executor, CallOrigin origin, BooleanSupplier shouldYield)
+record BackendRange(RangeCursor cursor, BlockingExecutor executor, CallOrigin origin)
         implements StreamedRange {
     @Override
     public long kvCount() {
@@ -25,13 +22,9 @@ record BackendRange(RangeCursor cursor, BlockingExecutor executor, CallOrigin or
     }
 
     @Override
-    @SuppressWarnings("ThreadPriorityCheck") // only latency depends on the yield
     public void readNext(long bytes, Callback<List<KeyValue>> callback) {
         executor.continueScan(origin, callback, () -> {
             var chunk = cursor.next(bytes);
-            if (shouldYield.getAsBoolean()) {
-                Thread.yield();
-            }
             return () -> callback.onSuccess(chunk);
         });
     }

@@ -24,8 +24,7 @@ record CursorResponses(
         SortMemory sortMemory,
         BlockingExecutor executor,
         TimeSource time,
-        long maxInlineBytes,
-        YieldPolicy yieldPolicy) {
+        long maxInlineBytes) {
     /// Measures a range as part of a [BlockingExecutor.Scan], and returns the action that completes it.
     Runnable respondToRange(CallOrigin origin, RangeCursor cursor, Callback<RawRangeResponse> callback)
             throws IOException {
@@ -95,7 +94,7 @@ record CursorResponses(
     }
 
     private StreamedRange stream(CallOrigin origin, RangeCursor cursor) {
-        var range = new BackendRange(cursor, executor, origin, yieldPolicy.forResponse(cursor.bytes()));
+        var range = new BackendRange(cursor, executor, origin);
         return new DeadlineRange(range, time, time.nanos());
     }
 

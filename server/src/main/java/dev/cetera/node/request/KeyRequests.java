@@ -69,8 +69,7 @@ final class KeyRequests {
                 sortMemory,
                 executor,
                 time,
-                store.limits().inlineRangeBytes(),
-                new YieldPolicy(() -> metrics.grpc.requests() + (long) metrics.server.proposalsApplied.value()));
+                store.limits().inlineRangeBytes());
         this.time = time;
         this.metrics = metrics;
         this.slowRequests = slowRequests;
