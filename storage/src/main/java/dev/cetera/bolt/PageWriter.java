@@ -8,8 +8,12 @@ import java.nio.ByteOrder;
 /// Coalesces adjacent pages in a buffer, so that a commit needs only a few large writes. Guarded by the write lock of
 /// [Bolt].
 final class PageWriter {
-    /// Larger writes are no faster. A page run that exceeds this size gets a temporary buffer.
+    /// Larger writes are no faster. A page run that exceeds this size enlarges the buffer.
     private static final int BUFFER_BYTES = 1 << 20;
+
+    /// A buffer up to this size is kept, which suffices for a leaf under the default request limit. A dropped one stays
+    /// in memory until a garbage collection, so one for each commit can exhaust a small container.
+    private static final int MAX_RETAINED_BYTES = 8 << 20;
 
     private static final byte[] ZEROS = new byte[4096];
 
@@ -33,11 +37,11 @@ final class PageWriter {
     /// from its current position and then calls [#finishReservation].
     ByteBuffer reserve(long position, long bytes) throws IOException {
         reservedBytes = Math.toIntExact(bytes);
-        if (usedBytes > 0 && (position != start + usedBytes || usedBytes + bytes > buffer.capacity())) {
+        if (usedBytes > 0 && (position != start + usedBytes || usedBytes + bytes > bufferBytes)) {
             writeBuffer();
         }
         if (buffer.capacity() < usedBytes + reservedBytes) {
-            buffer = ByteBuffer.allocateDirect(Math.max(bufferBytes, reservedBytes))
+            buffer = ByteBuffer.allocateDirect(Math.ceilDiv(reservedBytes, bufferBytes) * bufferBytes)
                     .order(ByteOrder.LITTLE_ENDIAN);
         }
         if (usedBytes == 0) {
@@ -64,10 +68,10 @@ final class PageWriter {
         }
     }
 
-    /// Writes the remaining pages, and drops a temporary buffer.
+    /// Writes the remaining pages, and drops an oversized buffer.
     void flush() throws IOException {
         writeBuffer();
-        if (buffer.capacity() > bufferBytes) {
+        if (buffer.capacity() > MAX_RETAINED_BYTES) {
             buffer = ByteBuffer.allocateDirect(0);
         }
     }

@@ -25,7 +25,9 @@ final class FrameBuffer {
 
     private static final int FRAME_OVERHEAD = 8 + 2 + 6 + 6 + 7;
     private static final int INITIAL_BYTES = 16 << 10;
-    private static final int MAX_RETAINED_BYTES = 2 << 20;
+
+    /// A dropped buffer stays in memory until a garbage collection, so a few large entries must not cause that.
+    private static final int MAX_RETAINED_BYTES = 8 << 20;
 
     private final RunningCrc crc;
     private final ProtoWriter header = new ProtoWriter(64);
