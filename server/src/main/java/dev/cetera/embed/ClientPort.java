@@ -191,8 +191,10 @@ final class ClientPort implements AutoCloseable {
     }
 
     /// Rejects new calls, waits for those in progress for at most the grace period, and closes the port.
-    void drain() throws InterruptedException {
-        port.drain(GRACE_MILLIS + 2 * config.raft().electionMillis(), this::callsInFlight);
+    ///
+    /// @return whether gRPC clients were still connected
+    boolean drain() throws InterruptedException {
+        return port.drain(GRACE_MILLIS + 2 * config.raft().electionMillis(), this::callsInFlight);
     }
 
     /// Returns the number of unary calls and v2 requests that wait for their response.

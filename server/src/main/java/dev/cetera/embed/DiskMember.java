@@ -254,6 +254,11 @@ final class DiskMember implements NodeFactory.RunningMember {
     }
 
     @Override
+    public void lingerForQuorum(long elapsedNanos) throws InterruptedException {
+        member.lingerForQuorum(elapsedNanos);
+    }
+
+    @Override
     public void close() throws IOException, InterruptedException {
         // Close the reclaimer first: a failed member may close a file without knowing whether it has been unlinked.
         reclaimer.close();

@@ -366,8 +366,9 @@ final class MemberServer {
     private void stopServing() throws InterruptedException {
         // Transfer leadership first: disconnected clients fail over immediately, and many of them require a leader.
         transferLeadership();
-        if (clientListener != null) {
-            clientListener.drain();
+        long startNanos = System.nanoTime();
+        if (clientListener != null && clientListener.drain() && member != null) {
+            member.lingerForQuorum(System.nanoTime() - startNanos);
         }
         // The first transfer may have failed, or this member may have been reelected since.
         transferLeadership();

@@ -55,6 +55,9 @@ public interface NodeFactory {
         /// reachable, and again in case the member was reelected. Blocks for a bounded time.
         void transferLeadership() throws InterruptedException;
 
+        /// See [dev.cetera.node.runtime.LeadershipHandover#lingerForQuorum].
+        void lingerForQuorum(long elapsedNanos) throws InterruptedException;
+
         /// Stops the member. Pending requests fail, and acknowledged writes are on disk. Idempotent.
         void close() throws IOException, InterruptedException;
     }

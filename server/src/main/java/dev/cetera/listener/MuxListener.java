@@ -366,7 +366,8 @@ public final class MuxListener implements AutoCloseable {
     /// are not awaited because they may never end.
     ///
     /// @param callsInFlight supplies the number of in-flight unary calls
-    public void drain(long graceMillis, LongSupplier callsInFlight) throws InterruptedException {
+    /// @return whether gRPC clients were still connected
+    public boolean drain(long graceMillis, LongSupplier callsInFlight) throws InterruptedException {
         sockets.forEach(ListenSocket::shutdown);
         httpConnections.forEach(GracefulCloseHandler::closeWhenIdle);
         var httpClosed = httpConnections.newCloseFuture();
@@ -382,7 +383,9 @@ public final class MuxListener implements AutoCloseable {
         while (callsInFlight.getAsLong() > 0 && System.nanoTime() < deadline && !httpClosed.await(POLL_MILLIS)) {}
         var _ = httpClosed.await(RESPONSE_FLUSH_MILLIS);
         var _ = grpcClosed.await(hadCalls ? RESPONSE_FLUSH_MILLIS : 0);
+        boolean hadClients = !grpcClosed.isDone();
         close();
+        return hadClients;
     }
 
     @Override

@@ -22,6 +22,7 @@ import java.util.concurrent.TimeoutException;
 /// Confined to the thread that stops the member.
 public final class LeadershipHandover {
     private static final Log LOG = Log.of("etcdserver");
+    private static final long POLL_MILLIS = 50;
 
     private final MemberState state;
     private final Consensus consensus;
@@ -66,6 +67,22 @@ public final class LeadershipHandover {
             }
         }
         hasRun = true;
+    }
+
+    /// Keeps the quorum of two voters for the rest of the timeout, after this member has disconnected its clients. They
+    /// can then reach the other member and renew their leases before the outage. etcd waits as long for open streams.
+    public void lingerForQuorum(long elapsedNanos) throws InterruptedException {
+        var voters = state.membership().members().stream()
+                .filter(member -> !member.learner())
+                .map(Member::id)
+                .toList();
+        if (voters.size() != 2 || !voters.contains(state.memberId())) {
+            return;
+        }
+        long endNanos = time.nanos() + timeoutNanos - elapsedNanos;
+        while (successor().isPresent() && time.nanos() - endNanos < 0) {
+            Thread.sleep(POLL_MILLIS);
+        }
     }
 
     private void logSkipped(String reason) {

@@ -224,6 +224,11 @@ public final class MemberRuntime implements AutoCloseable {
         leadershipHandover.run();
     }
 
+    /// See [LeadershipHandover#lingerForQuorum].
+    public void lingerForQuorum(long elapsedNanos) throws InterruptedException {
+        leadershipHandover.lingerForQuorum(elapsedNanos);
+    }
+
     /// Fails pending requests, stops the loops, commits all applied changes and closes the files.
     @Override
     public void close() throws IOException {
