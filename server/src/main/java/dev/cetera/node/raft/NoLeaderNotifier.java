@@ -13,23 +13,23 @@ import java.util.function.Supplier;
 ///
 /// Guarded by its own lock; listeners run outside it. [#tick] is confined to the ticking thread.
 public final class NoLeaderNotifier {
-    /// The number of election timeouts to wait, as in etcd. Reconnecting costs clients more than waiting out a
-    /// short election.
-    private static final int ELECTION_TIMEOUTS = 3;
+    /// The number of checks without a leader, one per election timeout, as in etcd. Reconnecting costs clients more
+    /// than waiting out a short election.
+    private static final int MAX_FAILED_CHECKS = 3;
 
     private final Supplier<Status> status;
-    private final long timeoutNanos;
+    private final long intervalNanos;
 
     @GuardedBy("this")
     private final Set<Runnable> listeners = new LinkedHashSet<>();
 
-    /// The last time at which a leader was known.
-    private long leaderSeenNanos;
+    private long checkedNanos;
+    private int failedChecks;
 
     public NoLeaderNotifier(MemberConfig config, Supplier<Status> status, long nowNanos) {
         this.status = status;
-        this.timeoutNanos = ELECTION_TIMEOUTS * config.electionNanos();
-        this.leaderSeenNanos = nowNanos;
+        this.intervalNanos = config.electionNanos();
+        this.checkedNanos = nowNanos;
     }
 
     public synchronized void addListener(Runnable listener) {
@@ -46,9 +46,16 @@ public final class NoLeaderNotifier {
     }
 
     public void tick(long nowNanos) {
+        boolean isDue = nowNanos - checkedNanos >= intervalNanos;
+        if (isDue) {
+            checkedNanos = nowNanos - (nowNanos - checkedNanos) % intervalNanos;
+        }
         if (status.get().leader() != 0) {
-            leaderSeenNanos = nowNanos;
-        } else if (nowNanos - leaderSeenNanos >= timeoutNanos) {
+            failedChecks = 0;
+        } else if (isDue && failedChecks < MAX_FAILED_CHECKS) {
+            failedChecks++;
+        }
+        if (failedChecks == MAX_FAILED_CHECKS) {
             drainListeners().forEach(Runnable::run);
         }
     }

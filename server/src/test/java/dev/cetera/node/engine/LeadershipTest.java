@@ -98,7 +98,7 @@ class LeadershipTest {
             localNode.removeNoLeaderListener(removedListener);
             cluster.advanceTime(10_000);
             cluster.partition(isolated);
-            cluster.advanceTime(3_000);
+            cluster.advanceTime(2_500);
             assertThat(notifications).isEmpty();
             cluster.advanceTime(5_000);
             assertThat(notifications).containsExactly("leaderless");
