@@ -90,6 +90,10 @@ record Scenario(int voters, Variant variant, Auth auth, Tokens tokens, MemberFau
     /// routes do, among them some of each client and each path. Scenarios differ in which third that is.
     @SuppressWarnings("EnumOrdinal") // any consecutive numbering would do
     boolean alsoRequiresLeader(Route route) {
+        // etcd's proxy ignores the requirement, so without a quorum it is no baseline for a proxy that meets it.
+        if (route.path() == Route.PathKind.CETERA_PROXY && (voters <= 2 || fault == MemberFault.QUORUM_LOST)) {
+            return false;
+        }
         return (route.client().ordinal() + route.path().ordinal() + fault.ordinal() + auth.ordinal()) % 3 == 0;
     }
 
