@@ -38,6 +38,7 @@ public final class RangeCursor implements Closeable {
     private @Nullable List<KeyValue> allKvs;
     private long kvCount;
     private long bytes;
+    private int maxKvBytes;
     private long sortBytes;
 
     /// The range being read, and (next fields) its iteration and the number of its key-values not yet returned.
@@ -45,6 +46,10 @@ public final class RangeCursor implements Closeable {
 
     private Versions versions = () -> null;
     private long remainingInPart;
+
+    /// Where `versions` stands between two reads. Null before the first, and for a sort, which keeps no position in
+    /// the index.
+    private byte @Nullable [] lastIndexKey;
 
     /// The number of key-values not yet returned.
     private long remainingKvs;
@@ -57,6 +62,12 @@ public final class RangeCursor implements Closeable {
         for (var range : ranges) {
             scans.add(new RangeScan(view.withoutTail(), pin::readRecord, range));
         }
+        pin.onIndexChange(newer -> {
+            scans.forEach(scan -> scan.setView(newer));
+            if (lastIndexKey != null) {
+                versions = scans.get(currentPart).after(lastIndexKey);
+            }
+        });
         pin.onRelease(() -> {
             scans.clear();
             versions = () -> null;
@@ -82,7 +93,7 @@ public final class RangeCursor implements Closeable {
             if (refusal != null) {
                 return new Outcome.Refused<>(refusal);
             }
-            oldestRevision = Math.min(oldestRevision, range.revision());
+            oldestRevision = Math.min(oldestRevision, range.oldestRevision());
         }
         if (!view.index().retain()) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
@@ -141,6 +152,7 @@ public final class RangeCursor implements Closeable {
                 parts.add(new Part(summary.kvCount(), summary.bytes(), summary.more(), scan.count()));
                 kvCount += summary.kvCount();
                 bytes += summary.bytes();
+                maxKvBytes = Math.max(maxKvBytes, summary.maxKvBytes());
                 inlineKvs.addAll(Objects.requireNonNullElse(summary.kvs(), List.of()));
             }
             allKvs = bytes <= maxInlineBytes ? inlineKvs : null;
@@ -162,6 +174,11 @@ public final class RangeCursor implements Closeable {
     /// Returns the sum of [KeyValue#repeatedFieldBytes] over all key-values.
     public long bytes() {
         return bytes;
+    }
+
+    /// Returns the size of the largest key-value.
+    public int maxKvBytes() {
+        return maxKvBytes;
     }
 
     /// Returns all key-values if their size is within `keep`, otherwise null. If it is not null, the cursor is
@@ -198,6 +215,9 @@ public final class RangeCursor implements Closeable {
             var kv = nextExpected();
             chunkBytes += kv.repeatedFieldBytes();
             chunk.add(kv);
+        }
+        if (!chunk.isEmpty()) {
+            lastIndexKey = versions.indexKey();
         }
         return chunk;
     }

@@ -6,6 +6,7 @@ import dev.cetera.scan.ScanMeter;
 import dev.cetera.schema.KeyValue;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -20,15 +21,16 @@ final class RangeScan {
     record Summary(
             long kvCount,
             long bytes,
+            int maxKvBytes,
             boolean more,
             @Nullable List<KeyValue> kvs) {}
 
-    private final View view;
     private final SortedVersions.Records records;
     private final RangePosition position;
     private final RangeSpec spec;
     private final RangeQuery query;
 
+    private View view;
     private long count;
 
     /// @param view its index must be retained
@@ -40,6 +42,11 @@ final class RangeScan {
         this.spec = position.spec();
         this.query = spec.query();
         this.count = position.count();
+    }
+
+    /// Sets the view of the iterations that start from now on. It must be able to read the position.
+    void setView(View newer) {
+        view = newer;
     }
 
     /// Returns the number of keys in the range, before the filter and the limit.
@@ -58,7 +65,7 @@ final class RangeScan {
 
     /// Returns whether the records that a read visits have at most this size in all. Reads only the index.
     boolean visitsAtMost(long bytes) throws IOException {
-        var versions = liveVersions();
+        var versions = liveVersions(null);
         long sum = 0;
         for (long remaining = spec.maxVisited(); remaining > 0 && sum <= bytes; remaining--) {
             var version = versions.next();
@@ -76,7 +83,7 @@ final class RangeScan {
     Summary summarize(long maxInlineBytes, long sortBytes) throws IOException {
         if (spec.needsSort() && count() <= query.maxKeyValues()) {
             // The limit drops nothing, so the size does not depend on the order.
-            var unsorted = summarize(candidates(), -1);
+            var unsorted = summarize(after(null), -1);
             if (unsorted.bytes > maxInlineBytes) {
                 return unsorted;
             }
@@ -88,12 +95,15 @@ final class RangeScan {
         long maxKvs = query.maxKeyValues();
         long kvCount = 0;
         long bytes = 0;
+        int maxKvBytes = 0;
         var unread = new ArrayList<KeyVersion>();
         var kvs = new ArrayList<KeyValue>();
         var version = versions.next();
         for (; version != null && kvCount < maxKvs; version = versions.next()) {
             kvCount++;
-            bytes += KeyValue.repeatedFieldBytes(spec.keysOnly() ? keyOnlyBytes(versions, version) : version.bytes());
+            int kvBytes = spec.keysOnly() ? keyOnlyBytes(versions, version) : version.bytes();
+            maxKvBytes = Math.max(maxKvBytes, kvBytes);
+            bytes += KeyValue.repeatedFieldBytes(kvBytes);
             if (bytes <= maxInlineBytes) {
                 var _ = spec.keysOnly() ? kvs.add(read(versions, version)) : unread.add(version);
             } else {
@@ -107,12 +117,12 @@ final class RangeScan {
             count = kvCount;
         }
         if (bytes > maxInlineBytes) {
-            return new Summary(kvCount, bytes, more, null);
+            return new Summary(kvCount, bytes, maxKvBytes, more, null);
         }
         for (var unreadVersion : unread) {
             kvs.add(records.read(unreadVersion));
         }
-        return new Summary(kvCount, bytes, more, kvs);
+        return new Summary(kvCount, bytes, maxKvBytes, more, kvs);
     }
 
     private int keyOnlyBytes(Versions versions, KeyVersion version) throws IOException {
@@ -131,7 +141,7 @@ final class RangeScan {
 
     /// Starts an iteration in the order of the result, which continues beyond the limit.
     Versions inOrder(long sortBytes) {
-        return spec.needsSort() ? new SortedVersions(this::candidates, spec, records, sortBytes) : candidates();
+        return spec.needsSort() ? new SortedVersions(() -> after(null), spec, records, sortBytes) : after(null);
     }
 
     /// Returns the key-value of an iteration's last version, in the form of the result.
@@ -148,8 +158,10 @@ final class RangeScan {
     }
 
     /// Starts an iteration over the versions that pass the filter, up to the number of candidates.
-    private Versions candidates() {
-        var live = liveVersions();
+    ///
+    /// @param indexKey the key at which an earlier iteration has stopped, or null
+    Versions after(byte @Nullable [] indexKey) {
+        var live = liveVersions(indexKey);
         var filter = spec.filter();
         return new Versions() {
             private long remaining = spec.order().candidates();
@@ -174,11 +186,13 @@ final class RangeScan {
     }
 
     /// Starts an iteration in ascending key order, or in descending key order if that is the order of the result.
-    private Versions liveVersions() {
+    private Versions liveVersions(byte @Nullable [] afterKey) {
         var first = IndexKeys.of(query.key());
         var end = IndexKeys.rangeEnd(query.exclusiveEnd());
         if (spec.order().descending() && !spec.needsSort()) {
-            var keys = view.index().liveKeysDescending(first, end, position.revision(), position.lastSub());
+            var keys = view.index()
+                    .liveKeysDescending(
+                            first, afterKey == null ? end : afterKey, position.revision(), position.lastSub());
             return new Versions() {
                 @Override
                 public @Nullable KeyVersion next() throws IOException {
@@ -191,7 +205,8 @@ final class RangeScan {
                 }
             };
         }
-        var keys = view.index().liveKeys(first, end, position.revision(), position.lastSub());
+        var start = afterKey == null ? first : Arrays.copyOf(afterKey, afterKey.length + 1);
+        var keys = view.index().liveKeys(start, end, position.revision(), position.lastSub());
         return new Versions() {
             @Override
             public @Nullable KeyVersion next() throws IOException {

@@ -8,6 +8,7 @@ import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.Snapshot;
 import java.io.IOException;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// What a long reader holds of the store: a backend snapshot and, if it reads keys, a view with its index. [ReadPins]
@@ -16,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe. Closing and evicting never wait: a read in progress is aborted at its next unit of work, and releases
 /// the resources. Reads of records must be sequential.
 public final class ReadPin implements AutoCloseable {
+    static final int MAX_PRIORITY = 2;
+
     public enum Kind {
         RANGE("a range"),
         TRANSACTION("a read-only transaction or a count"),
@@ -31,9 +34,13 @@ public final class ReadPin implements AutoCloseable {
             this.description = description;
         }
 
-        /// Returns whether other readers are evicted first, because repeating them costs less.
-        boolean hasPriority() {
-            return this == TRANSFER || this == REVISION || this == HISTORY;
+        /// Readers of a lower priority are evicted first, because repeating them costs less.
+        int priority() {
+            return switch (this) {
+                case RANGE, TRANSACTION, HASH -> 0;
+                case TRANSFER, REVISION, HISTORY -> 1;
+                case DOWNLOAD -> MAX_PRIORITY;
+            };
         }
     }
 
@@ -45,6 +52,9 @@ public final class ReadPin implements AutoCloseable {
 
     /// The oldest revision whose records the reader needs.
     private final long oldestRevision;
+
+    /// The last revision in the tail.
+    private final long tailRevision;
 
     // Written under the lock
     private volatile @Nullable Resources resources;
@@ -61,11 +71,18 @@ public final class ReadPin implements AutoCloseable {
     @GuardedBy("this")
     private Runnable onRelease = () -> {};
 
+    @GuardedBy("this")
+    private @Nullable Consumer<View> onIndexChange;
+
+    @GuardedBy("this")
+    private boolean indexChangeRequested;
+
     /// Takes ownership of the snapshot, and of one reference to the view's index.
     ReadPin(Store store, Kind kind, Snapshot snapshot, @Nullable View view, long oldestRevision) {
         this.store = store;
         this.kind = kind;
         this.oldestRevision = oldestRevision;
+        this.tailRevision = view == null ? 0 : view.revision();
         this.resources = new Resources(snapshot, view == null ? null : view.on(snapshot));
     }
 
@@ -84,6 +101,7 @@ public final class ReadPin implements AutoCloseable {
                 if (--activeReads == 0 && tailDropRequested) {
                     dropTail();
                 }
+                changeIndexIfIdle();
             }
             releaseIfUnused();
         }
@@ -147,7 +165,7 @@ public final class ReadPin implements AutoCloseable {
                 || tailDropRequested
                 || (kind != Kind.RANGE && kind != Kind.REVISION)
                 || view().tail().size() == 0
-                || view().revision() > committedRevision
+                || tailRevision > committedRevision
                 || !isUncompacted()) {
             return false;
         }
@@ -168,6 +186,38 @@ public final class ReadPin implements AutoCloseable {
             resources = new Resources(newer, view().withoutTail().on(newer));
         } else {
             newer.close();
+        }
+    }
+
+    /// Declares that the reader can continue on a newer index. The action gets a view with that index, and must drop
+    /// all references to the old one. No read runs during it.
+    synchronized void onIndexChange(Consumer<View> action) {
+        onIndexChange = action;
+    }
+
+    /// Moves the reader to the latest index, unless a compaction has passed its revision.
+    ///
+    /// @return whether that is left to the read in progress, for the first time
+    synchronized boolean requestIndexChange() {
+        boolean wasRequested = indexChangeRequested;
+        indexChangeRequested = onIndexChange != null && !closed && isUncompacted();
+        changeIndexIfIdle();
+        return indexChangeRequested && !wasRequested;
+    }
+
+    private synchronized void changeIndexIfIdle() {
+        if (!indexChangeRequested || activeReads > 0 || closed) {
+            return;
+        }
+        indexChangeRequested = false;
+        var old = view().index();
+        var latest = store.view();
+        // A compaction is published before the index drops any version, so this check must follow the view.
+        if (!latest.index().equals(old) && isUncompacted() && latest.index().retain()) {
+            resources = new Resources(snapshot(), view().withIndexOf(latest));
+            records = null;
+            Objects.requireNonNull(onIndexChange).accept(view().withoutTail());
+            old.release();
         }
     }
 

@@ -40,6 +40,8 @@ public final class ReadPins {
     private long checkedSize;
     private long checkedSizeInUse;
 
+    private boolean hasEvictedSinceCommit;
+
     /// The heap that readers held after the last check.
     private volatile long heldHeapBytes;
 
@@ -73,7 +75,7 @@ public final class ReadPins {
         return List.copyOf(pins);
     }
 
-    /// Evicts readers until the others are within the limits. Must be called after commits and index maintenance.
+    /// Evicts readers until the others are within the limits. Must be called around commits and index maintenance.
     ///
     /// @return the error text of each evicted reader
     public List<String> enforce(ReaderLimits limits) {
@@ -82,7 +84,8 @@ public final class ReadPins {
         // The pages of an evicted reader count as in use until the next commit.
         boolean hasCommitted = size != checkedSize || sizeInUse != checkedSizeInUse;
         // A file that grows has no free pages that fit what is being written.
-        long usedBytes = (size > checkedSize ? size : sizeInUse) + backend.pendingBytes();
+        long usedBytes = size > checkedSize ? size : sizeInUse;
+        long growthBytes = Math.max(0, size - checkedSize) + backend.pendingBytes();
         checkedSize = size;
         checkedSizeInUse = sizeInUse;
 
@@ -93,13 +96,14 @@ public final class ReadPins {
         }
         var latest = store.view();
         var errors = new ArrayList<String>();
-        if (hasCommitted) {
+        if (hasCommitted || (backend.pendingBytes() > 0 && !hasEvictedSinceCommit)) {
             long otherBytes = usedBytes - pageBytes(readers);
             evict(
                     readers,
-                    kept -> limits.allowsPages(pageBytes(kept), otherBytes),
+                    kept -> limits.allowsPages(pageBytes(kept), otherBytes, growthBytes),
                     "backend pages that writes need to stay within --quota-backend-bytes",
                     errors);
+            hasEvictedSinceCommit = !errors.isEmpty();
         }
         readers.removeIf(reader -> reader.view == null);
         evict(readers, kept -> fitsFiles(views(kept, latest), limits), "too many replaced index files", errors);
@@ -116,10 +120,11 @@ public final class ReadPins {
         var usages = new ArrayList<Usage>();
         for (var pin : openPins()) {
             boolean dropsTail = pin.requestTailDrop(backend.committedRevision());
+            boolean changesIndex = pin.requestIndexChange();
             var resources = pin.resources();
             if (resources != null) {
                 // Hashes run one at a time and at the member's pace, which bounds their views.
-                var view = pin.kind == ReadPin.Kind.HASH ? null : resources.view();
+                var view = pin.kind == ReadPin.Kind.HASH || changesIndex ? null : resources.view();
                 var snapshot = resources.snapshot();
                 usages.add(new Usage(
                         pin,
@@ -131,15 +136,16 @@ public final class ReadPins {
         return usages;
     }
 
-    /// Keeps the newest readers with priority that fit, and then the newest others that fit beside them.
+    /// Keeps the newest readers of each priority that fit beside those of a higher one.
     private static void evict(List<Usage> readers, Predicate<List<Usage>> fits, String resource, List<String> errors) {
         if (fits.test(readers)) {
             return;
         }
         var kept = new ArrayList<Usage>();
-        for (boolean priority : new boolean[] {true, false}) {
+        for (int rank = 0; rank <= ReadPin.MAX_PRIORITY; rank++) {
+            int priority = ReadPin.MAX_PRIORITY - rank;
             var group = readers.stream()
-                    .filter(reader -> reader.pin.kind.hasPriority() == priority)
+                    .filter(reader -> reader.pin.kind.priority() == priority)
                     .toList();
             int low = 0;
             for (int high = group.size(); low < high; ) {

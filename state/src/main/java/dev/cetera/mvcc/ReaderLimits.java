@@ -13,8 +13,11 @@ public record ReaderLimits(long quotaBytes, long heapBytes, int indexFiles) {
 
     private static final long MIN_INDEX_BYTES = 256 << 20;
 
-    /// The fraction of the quota that stays available for the writes between an eviction and the reuse of its pages.
-    private static final int RESERVE_DIVISOR = 8;
+    /// The part of the quota that the largest request needs by default.
+    private static final long REQUEST_BYTES = 2 << 20;
+
+    /// How much more than now the file may grow between a check and the reuse of an evicted reader's pages.
+    private static final int GROWTH_FACTOR = 2;
 
     /// Pages within this fraction of the quota are always allowed, so that a full backend can be listed and saved.
     private static final int ALLOWANCE_DIVISOR = 100;
@@ -25,12 +28,14 @@ public record ReaderLimits(long quotaBytes, long heapBytes, int indexFiles) {
         return new ReaderLimits(quotaBytes, HeapPlan.CURRENT.bytes(HeapPlan.Budget.READERS), INDEX_FILES);
     }
 
-    /// Returns whether readers may hold pages: they must leave the reserve, or as much as they hold.
+    /// Returns whether readers may hold pages, because the next commits will not reach the quota.
     ///
     /// @param otherBytes what counts against the quota besides those pages
-    boolean allowsPages(long heldBytes, long otherBytes) {
+    /// @param growthBytes the growth of the file in the last commit, plus the uncommitted changes
+    boolean allowsPages(long heldBytes, long otherBytes, long growthBytes) {
+        long reserveBytes = Math.min(REQUEST_BYTES, quotaBytes / 16) + GROWTH_FACTOR * growthBytes;
         return heldBytes <= Math.max(MIN_ALLOWANCE_BYTES, quotaBytes / ALLOWANCE_DIVISOR)
-                || otherBytes + heldBytes + Math.min(heldBytes, quotaBytes / RESERVE_DIVISOR) <= quotaBytes;
+                || otherBytes + heldBytes + reserveBytes <= quotaBytes;
     }
 
     /// @param indexBytes the size of the largest index that the store or a reader has

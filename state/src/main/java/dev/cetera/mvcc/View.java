@@ -77,6 +77,11 @@ public final class View {
         return new View(store, index, Tail.Slice.EMPTY, revision, compactRevision, generation, null);
     }
 
+    /// Returns a newer view with the records of this one. It may be read only at revisions that both can read.
+    View withIndexOf(View newer) {
+        return new View(store, newer.index, tail, newer.revision, newer.compactRevision, generation, records);
+    }
+
     /// Returns false if the store's contents were replaced after this view was taken. The view then serves only
     /// what is in memory and reports the rest as compacted, so the caller should take a new one.
     public boolean isCurrent() {

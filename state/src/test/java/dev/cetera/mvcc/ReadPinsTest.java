@@ -7,6 +7,7 @@ import dev.cetera.heap.HeapPool;
 import dev.cetera.heap.HeapShare;
 import dev.cetera.scan.ScanAbortedException;
 import dev.cetera.scan.ScanMeter;
+import dev.cetera.schema.KeyValue;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -14,6 +15,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests what slow readers hold, and when they are evicted.
 class ReadPinsTest {
@@ -126,7 +129,7 @@ class ReadPinsTest {
         store.pins().attach(pool);
         fixture.put(0, 70);
         var list = openList();
-        fixture.put(0, 70);
+        fixture.put(0, 70).compact();
         store.pins().enforce(UNLIMITED);
         assertThat(other.limitBytes()).isLessThan(other.maxBytes());
 
@@ -140,6 +143,7 @@ class ReadPinsTest {
         for (int i = 0; i < 20; i++) {
             fixture.put(0, 70);
             lists.add(openList());
+            fixture.put(0, 1).compact(); // so it cannot move to a newer index
             store.pins().enforce(limits);
         }
         assertThatThrownBy(() -> lists.getFirst().next(1)).hasMessageContaining(reason);
@@ -167,5 +171,65 @@ class ReadPinsTest {
         assertThat(store.pins().enforce(limits)).isEmpty();
         assertThat(overwriteAll(3, limits)).isEmpty();
         assertLists(uncompacted, 2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"KEY, false", "KEY, true", "MOD_REVISION, true"})
+    void listContinuesOnTheLatestIndex(RangeSpec.Target target, boolean descending) throws IOException {
+        var order = new RangeSpec.Order(target, descending, Long.MAX_VALUE);
+        var expected = fixture.put(0, 70).range(IndexFixture.ALL).kvs().stream()
+                .sorted(Cursors.comparator(order))
+                .toList();
+        var list = ((Outcome.Success<RangeCursor>)
+                        Cursors.openAndMeasure(store, new RangeSpec(IndexFixture.ALL, order, null, false), 0, 600))
+                .value();
+        for (var kv : expected) {
+            for (int round = 0; round < 2; round++) {
+                fixture.put(20, 90).delete(10, 40);
+                assertThat(store.pins().enforce(new ReaderLimits(Long.MAX_VALUE, 0, 0)))
+                        .isEmpty();
+            }
+            assertThat(list.next(1)).extracting(KeyValue::encoded).containsExactly(kv.encoded());
+        }
+        assertThat(fixture.backend.openTransactions()).isZero();
+    }
+
+    @Test
+    void compactionNearTheQuotaEndsNoReaderUntilWritesNeedItsPages() throws IOException {
+        for (int i = 0; i < 10 * KEYS; i++) {
+            put(i % KEYS, 0);
+        }
+        fixture.commitAndMaintain();
+        var limits = ReaderLimits.forQuota(fixture.backend.size() / 89 * 100);
+        store.pins().enforce(limits);
+        try (var _ = store.pins().pin(ReadPin.Kind.DOWNLOAD, fixture.backend.snapshot())) {
+            fixture.compact();
+            fixture.put(0, 1);
+            assertThat(store.pins().enforce(limits)).isEmpty();
+
+            for (int i = 0; i < 3 * KEYS; i++) {
+                put(i, 1);
+            }
+            fixture.backend.consistentIndex(fixture.backend.consistentIndex() + 1);
+            assertThat(store.pins().enforce(limits)).hasSize(1);
+            assertThat(fixture.commitAndMaintain().backend.size()).isLessThan(limits.quotaBytes());
+        }
+    }
+
+    @Test
+    void readWithinATransactionSurvivesACompactionAtItsRevision() throws IOException {
+        overwriteAll(0, UNLIMITED);
+        Operation.run(
+                store,
+                List.of(
+                        new Operation.Put(IndexFixture.key(0), new byte[1], 0),
+                        new Operation.Delete(IndexFixture.key(1), IndexFixture.key(KEYS))));
+        var afterThePut =
+                new RangePosition(RangeSpec.of(IndexFixture.ALL), store.view().revision(), 0, KEYS);
+        var list = ((Outcome.Success<RangeCursor>) RangeCursor.open(store, store.view(), List.of(afterThePut))).value();
+        list.measure(0, 0, () -> {});
+        fixture.compact();
+        assertThat(store.pins().enforce(UNLIMITED)).isEmpty();
+        assertLists(list, 0);
     }
 }

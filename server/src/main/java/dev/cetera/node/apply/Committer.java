@@ -171,10 +171,8 @@ public final class Committer implements Loop.BatchHandler<Committer.Task> {
         this.backend = opened.machine().backend();
         this.store = opened.machine().store();
         this.scrubber = new Scrubber(store, backend, environment.time().nanos());
-        this.readerEvictor = new ReaderEvictor(
-                store.pins(),
-                opened.machine().quota().limitBytes(),
-                environment.time().nanos());
+        this.readerEvictor =
+                new ReaderEvictor(opened.machine(), environment.time().nanos());
         this.snapshots = opened.snapshots();
         this.receivedDatabases = receivedDatabases;
         this.wal = opened.wal();
@@ -235,6 +233,7 @@ public final class Committer implements Loop.BatchHandler<Committer.Task> {
         if (isBackingOff(commitDiskFullAt)) {
             return false;
         }
+        readerEvictor.run(time.nanos());
         long startNanos = time.nanos();
         try {
             backend.commit();

@@ -1,7 +1,8 @@
 package dev.cetera.node.apply;
 
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.apply.StateMachine;
 import dev.cetera.logs.Log;
-import dev.cetera.mvcc.ReadPins;
 import dev.cetera.mvcc.ReaderLimits;
 import java.util.concurrent.TimeUnit;
 
@@ -11,19 +12,21 @@ final class ReaderEvictor {
     private static final Log LOG = Log.of("mvcc");
     private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private final ReadPins pins;
-    private final ReaderLimits limits;
+    private final StateMachine machine;
     private long evictedCount;
     private long nextLogNanos;
 
-    ReaderEvictor(ReadPins pins, long quotaBytes, long nowNanos) {
-        this.pins = pins;
-        this.limits = ReaderLimits.forQuota(quotaBytes);
+    ReaderEvictor(StateMachine machine, long nowNanos) {
+        this.machine = machine;
         this.nextLogNanos = nowNanos;
     }
 
     void run(long nowNanos) {
-        var errors = pins.enforce(limits);
+        // During the alarm, an eviction prevents nothing.
+        long quotaBytes = machine.alarms().isActive(AlarmType.NOSPACE)
+                ? Long.MAX_VALUE
+                : machine.quota().limitBytes();
+        var errors = machine.store().pins().enforce(ReaderLimits.forQuota(quotaBytes));
         evictedCount += errors.size();
         if (!errors.isEmpty() && nowNanos - nextLogNanos >= 0) {
             nextLogNanos = nowNanos + LOG_INTERVAL_NANOS;
