@@ -40,8 +40,6 @@ final class Mix {
     private final List<Program> programs;
     private final Figures figures;
 
-    
-
     private boolean goalsHold = true;
 
     Mix(MixOptions options, ServerOptions serverOptions, double seconds, double warmUpSeconds, PrintWriter out) {
@@ -134,9 +132,9 @@ final class Mix {
 
         private void warmUp() throws InterruptedException {
             try (var client = new WellBehavedClient(List.of(cluster.leader().endpoint()))) {
-client.start();
-Stopwatch.sleep(warmUpSeconds);
-}
+                client.start();
+                Stopwatch.sleep(warmUpSeconds);
+            }
         }
 
         /// Runs the loads for the selected time, and until a deletion has ended. Returns the peak of the resources.

@@ -22,8 +22,12 @@ import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +41,8 @@ final class MixLoads implements AutoCloseable {
     private static final Duration MAX_PAUSE = Duration.ofSeconds(45);
     private static final int LARGE_VALUE_BYTES = 10_000;
     private static final int SMALL_VALUE_BYTES = 8;
+    private static final int STEADY_KEYS = 200;
+    private static final int STEADY_BYTES_PER_SECOND = 100_000;
     private static final int PROXY_KEYS = 600;
     private static final int FILL_WRITERS = 16;
 
@@ -61,6 +67,7 @@ final class MixLoads implements AutoCloseable {
     void prepare(Kind kind) throws IOException {
         switch (kind) {
             case READERS -> fill(kind, 30, LARGE_VALUE_BYTES, 0);
+            case STEADY -> fill(kind, STEADY_KEYS, LARGE_VALUE_BYTES, 0);
             case STALLED -> fill(kind, 2_000, LARGE_VALUE_BYTES, 0);
             case SCANS -> fill(kind, options.scanKeys, SMALL_VALUE_BYTES, 0);
             case WATCH -> fill(kind, options.watchKeys, SMALL_VALUE_BYTES, 0);
@@ -89,6 +96,7 @@ final class MixLoads implements AutoCloseable {
         }
         switch (kind) {
             case READERS -> withUnreadLists(kind, options.readers, () -> duringPause(() -> Stopwatch.sleep(1)));
+            case STEADY -> listSteadily();
             case STALLED -> withUnreadLists(kind, 1, () -> duringPause(this::overwriteAndCompact));
             case PROXY -> list(proxyAddress, range(kind), (long) PROXY_KEYS * LARGE_VALUE_BYTES);
             case SCANS -> {
@@ -120,6 +128,24 @@ final class MixLoads implements AutoCloseable {
             for (var socket : sockets) {
                 socket.close();
             }
+        }
+    }
+
+    private void listSteadily() throws IOException, InterruptedException {
+        Callable<Boolean> reader = () -> {
+            try (var socket = new RangeSocket(member.endpoint(), 0)) {
+                socket.limitRate(STEADY_BYTES_PER_SECOND);
+                socket.send(range(Kind.STEADY));
+                socket.receive((long) STEADY_KEYS * LARGE_VALUE_BYTES);
+                return true;
+            }
+        };
+        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (var result : threads.invokeAll(Collections.nCopies(options.steadyReaders, reader))) {
+                var _ = result.get();
+            }
+        } catch (ExecutionException e) {
+            throw new IOException(e.getCause());
         }
     }
 

@@ -12,6 +12,7 @@ final class MixOptions {
     /// A load of [MixLoads].
     enum Kind {
         READERS,
+        STEADY,
         STALLED,
         PROXY,
         WATCH,
@@ -49,10 +50,11 @@ final class MixOptions {
             description = "With --mix: repeat the deletions, compact, and print the members' resources 30 times.")
     boolean soak;
 
-    
-
     @Option(names = "--readers", description = "Connections of the load readers (default: ${DEFAULT-VALUE}).")
     int readers = 12_000;
+
+    @Option(names = "--steady-readers", description = "Connections of the load steady (default: ${DEFAULT-VALUE}).")
+    int steadyReaders = 300;
 
     @Option(names = "--watch-keys", description = "Keys of the load watch (default: ${DEFAULT-VALUE}).")
     int watchKeys = 40_000;
@@ -73,7 +75,7 @@ final class MixOptions {
     int quotaMib = 2048;
 
     boolean areValid() {
-        return IntStream.of(readers, watchKeys, scanKeys, revokeKeys, deleteKeys, quotaMib)
+        return IntStream.of(readers, steadyReaders, watchKeys, scanKeys, revokeKeys, deleteKeys, quotaMib)
                         .allMatch(size -> size > 0)
                 && !(soak && loads.isEmpty());
     }

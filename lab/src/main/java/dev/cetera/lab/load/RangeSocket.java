@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.locks.LockSupport;
 
 /// A cleartext gRPC connection for one Range call at a time. It discards responses as they arrive, so that thousands of
 /// connections and large responses cost the lab almost no memory. Confined to one thread at a time.
@@ -40,6 +41,7 @@ final class RangeSocket implements AutoCloseable {
     private final Socket socket;
     private final ByteArrayOutputStream unsent = new ByteArrayOutputStream();
     private int nextStream = 1;
+    private long nanosPerByte;
 
     /// @param index the number of connections that the caller has opened before
     RangeSocket(String endpoint, int index) throws IOException {
@@ -62,6 +64,12 @@ final class RangeSocket implements AutoCloseable {
     /// Keeps this side's kernel from accepting much of a response that is not read.
     void limitReceiveBuffer() throws IOException {
         socket.setReceiveBufferSize(16 << 10);
+    }
+
+    /// Makes [#receive] read at this rate.
+    void limitRate(int bytesPerSecond) throws IOException {
+        socket.setReceiveBufferSize(64 << 10);
+        nanosPerByte = 1_000_000_000L / bytesPerSecond;
     }
 
     void send(RangeRequest request) throws IOException {
@@ -98,6 +106,7 @@ final class RangeSocket implements AutoCloseable {
             type = header.get(3);
             flags = header.get(4);
             in.readFully(payload, 0, length);
+            LockSupport.parkNanos(length * nanosPerByte);
             received += type == DATA ? length : 0;
             if (type == SETTINGS && flags != ACK) {
                 frame(SETTINGS, ACK, 0, new byte[0]);

@@ -15,11 +15,11 @@ class MixInteropTest {
                 new Pauses(Commands.serverOptions()),
                 "--dir=" + dir,
                 "--mix=all,delete",
-                
                 "--soak",
                 "--least=2",
                 "--warm-up=0",
                 "--readers=200",
+                "--steady-readers=5",
                 "--watch-keys=100",
                 "--scan-keys=1000",
                 "--revoke-keys=1000",
