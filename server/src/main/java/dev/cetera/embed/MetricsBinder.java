@@ -3,6 +3,7 @@ package dev.cetera.embed;
 import dev.cetera.cluster.Member;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.config.Settings;
+import dev.cetera.heap.HeapPlan;
 import dev.cetera.memory.ClientMemory;
 import dev.cetera.memory.MemoryBudget;
 import dev.cetera.metrics.ClusterMetrics;
@@ -125,11 +126,14 @@ record MetricsBinder(Metrics metrics) {
         metrics.server.setMemberId(node.memberId());
         bind("requests", eventLoops.clientMemory().requests());
         bind("streams", eventLoops.clientMemory().streams());
-        bind("chunks", eventLoops.clientMemory().chunks());
+        bind("buffered", eventLoops.clientMemory().buffered());
         bind("waiting", eventLoops.clientMemory().waiting());
-        var unsentRefusals = eventLoops.clientMemory().unsentRefusals();
+        var unsent = eventLoops.unsentBudget();
+        metrics.memory.bindBudget("unsent", ClientMemory.UNSENT_BYTES, unsent::usedBytes, unsent.refusals()::count);
         metrics.memory.bindBudget(
-                "unsent", ClientMemory.UNSENT_BYTES, eventLoops.unsentBudget()::usedBytes, unsentRefusals::count);
+                "chunks", HeapPlan.CURRENT.bytes(HeapPlan.Budget.CHUNKS), unsent::chunkBytes, () -> 0);
+        metrics.memory.bindWaiters("unsent", unsent::waiterCount);
+        metrics.memory.bindWaiters("requests", eventLoops.clientMemory().requests()::waiterCount);
         var connections = eventLoops.limit();
         metrics.memory.bindBudget("connections", connections.limitBytes(), connections::usedBytes, connections::pauses);
         metrics.memory.bindPool(eventLoops.heapPool().limitBytes(), eventLoops.heapPool()::usedBytes);

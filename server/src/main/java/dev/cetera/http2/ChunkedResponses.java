@@ -1,11 +1,10 @@
 package dev.cetera.http2;
 
-import static dev.cetera.http2.Http2StreamWriter.CHECKS_PER_TIMEOUT;
 import static dev.cetera.http2.Http2StreamWriter.MAX_CHUNK_BYTES;
 
 import dev.cetera.heap.HeapSize;
-import dev.cetera.memory.MemoryBudget;
 import dev.cetera.memory.Reservation;
+import dev.cetera.memory.SendPermit;
 import dev.cetera.memory.UnsentAccount;
 import dev.cetera.rpc.ChunkedResponseSink.ChunkConsumer;
 import dev.cetera.rpc.ChunkedResponseSink.Source;
@@ -16,50 +15,33 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.netty.util.concurrent.Future;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SequencedSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// The responses of one connection that are sent in chunks. The next chunk is produced only when the stream window,
-/// the connection window and the socket can take it. All unread responses of a connection therefore cost one chunk
-/// in total, plus the state needed to resume them. A response that stays unread for too long is aborted, because it
-/// pins a read view of the store.
+/// the connection window and the socket can take it, and when it has a [SendPermit]. All unread responses of a
+/// connection therefore cost a few chunks in total, plus the state needed to resume them.
 ///
 /// Confined to the connection's event loop.
 final class ChunkedResponses {
     /// The minimum chunk size, used when the flow-control window is smaller.
     private static final int MIN_CHUNK_BYTES = 4 * 1024;
 
-    /// The total number of checks allowed for one response, even if its client keeps reading: ten times the timeout.
-    private static final int MAX_CHECKS = 10 * CHECKS_PER_TIMEOUT;
-
-    /// The response size that earns one additional check, which corresponds to 250 KB/s.
-    private static final int BYTES_PER_CHECK = 3_750_000;
+    /// Unread data on one stream can make all streams unwritable, so this many responses may have a chunk regardless.
+    private static final int MIN_PENDING = 8;
 
     /// The maximum number of chunks being produced at once. Flow control sees a chunk only once it is written, so
     /// without this limit every response would produce one.
     private static final int MAX_PRODUCING = 2;
 
-    /// A chunk above this size, which only a large key-value causes, needs a reservation. Up to this size, every chunk
-    /// counts as unsent.
-    private static final int OVERSIZED_BYTES = 2 * MAX_CHUNK_BYTES;
-
-    /// What a chunk reserves until its size is known. It suffices for any key-value under the default request limit.
-    private static final int EXPECTED_CHUNK_BYTES = 1600 << 10;
-
     private final Http2StreamWriter writer;
     private final GrpcHttp2ConnectionHandler connection;
-    private final MemoryBudget chunkBudget;
     private final UnsentAccount unsent;
-
-    /// Null until the first streamed response.
-    private MemoryBudget.@Nullable Account chunkAccount;
 
     /// The responses that wait until fewer chunks are being produced.
     private final SequencedSet<ChunkedResponse> deferredResponses = new LinkedHashSet<>();
@@ -71,21 +53,17 @@ final class ChunkedResponses {
     /// The number of response chunks that are being produced, or are waiting for flow control or the socket.
     private int pendingChunks;
 
-    ChunkedResponses(
-            Http2StreamWriter writer,
-            GrpcHttp2ConnectionHandler connection,
-            MemoryBudget chunkBudget,
-            UnsentAccount unsent) {
+    ChunkedResponses(Http2StreamWriter writer, GrpcHttp2ConnectionHandler connection, UnsentAccount unsent) {
+
         this.unsent = unsent;
         this.writer = writer;
         this.connection = connection;
-        this.chunkBudget = chunkBudget;
     }
 
     void send(ChannelHandlerContext context, int stream, int size, Source source) {
-        var response = new ChunkedResponse(context, stream, size, source, chunkAccount(context));
+        var response = new ChunkedResponse(context, stream, size, source);
         responses.put(stream, response);
-        response.start();
+        response.requestNextChunk();
     }
 
     /// Drops the pending response of a stream that either side has closed.
@@ -99,26 +77,17 @@ final class ChunkedResponses {
     /// Handles a chunk that was written or will not be produced, which may free capacity for any response. If there
     /// is capacity for only one chunk, the responses are served round-robin.
     private void onChunkDone(ChunkedResponse owner) {
-        pendingChunks--;
-        if (pendingChunks == 0) {
+        owner.ownPendingChunks--;
+        if (--pendingChunks == MIN_PENDING - 1 || pendingChunks == 0) {
             if (responses.remove(owner.id, owner)) {
                 responses.put(owner.id, owner);
             }
             for (var iterator = List.copyOf(responses.values()).iterator();
-                    pendingChunks == 0 && iterator.hasNext(); ) {
+                    pendingChunks < MIN_PENDING && iterator.hasNext(); ) {
                 iterator.next().requestNextChunk();
             }
         }
         owner.requestNextChunk();
-    }
-
-    private MemoryBudget.Account chunkAccount(ChannelHandlerContext context) {
-        if (chunkAccount == null) {
-            var account = chunkBudget.open();
-            context.channel().closeFuture().addListener(_ -> account.close());
-            chunkAccount = account;
-        }
-        return chunkAccount;
     }
 
     /// Lets deferred responses produce their chunks.
@@ -142,35 +111,20 @@ final class ChunkedResponses {
         private final ChannelHandlerContext context;
         private final int id;
         private final Source source;
-        private final MemoryBudget.Account account;
+        private final SendPermit permit = new SendPermit(unsent, SendPermit.Kind.CHUNK);
         private @Nullable ByteBuf prefix;
         private long remainingBytes;
         private boolean awaitingChunk;
 
-        /// The memory of the chunk that is being produced.
-        private volatile @Nullable Reservation chunkReservation;
-
-        /// The same as `chunkReservation` while that waits for its turn; otherwise null.
-        private @Nullable Reservation waitingReservation;
-
+        private int ownPendingChunks;
         private boolean finished;
-        private int remainingChecks;
-        private int idleChecks;
-        private @Nullable Future<?> checkTimer;
 
-        ChunkedResponse(ChannelHandlerContext context, int id, int size, Source source, MemoryBudget.Account account) {
-            this.account = account;
+        ChunkedResponse(ChannelHandlerContext context, int id, int size, Source source) {
             this.context = context;
             this.id = id;
             this.source = source;
             this.remainingBytes = size;
-            this.remainingChecks = MAX_CHECKS + size / BYTES_PER_CHECK;
             this.prefix = Unpooled.buffer(Frames.PREFIX_BYTES).writeByte(0).writeInt(size);
-        }
-
-        void start() {
-            checkTimer = writer.scheduleChecks(context, this::checkProgress);
-            requestNextChunk();
         }
 
         /// Requests the next chunk if there is capacity for it.
@@ -183,9 +137,8 @@ final class ChunkedResponses {
                 onStreamClosed(id);
             } else if (!stream.isHeadersSent()) {
                 context.executor().execute(this::requestNextChunk); // grpc-java has yet to write the headers
-            } else if (pendingChunks == 0
+            } else if ((ownPendingChunks == 0 && pendingChunks < MIN_PENDING)
                     || connection.encoder().flowController().isWritable(stream)) {
-                // Unread data on other streams makes every stream unwritable, so one chunk is always allowed.
                 if (producingCount == MAX_PRODUCING) {
                     deferredResponses.add(this);
                     return;
@@ -193,30 +146,24 @@ final class ChunkedResponses {
                 producingCount++;
                 awaitingChunk = true;
                 pendingChunks++;
-                idleChecks = 0;
+                ownPendingChunks++;
                 produce(chunkSize(stream));
             }
         }
 
         /// Asks for a chunk when there is memory for it, because a chunk that exists can no longer wait.
         private void produce(int size) {
-            var reservation = account.reserve(
-                    () -> context.executor().execute(() -> writer.abort(id, Http2Error.ENHANCE_YOUR_CALM)));
-            chunkReservation = reservation;
-            long bytes = chunkBudget.capToLimit(HeapSize.ofArray(Math.min(remainingBytes, EXPECTED_CHUNK_BYTES)));
-            if (remainingBytes <= OVERSIZED_BYTES || (reservation.pin() && reservation.admit(bytes))) {
-                source.nextChunk(size, this);
-                return;
-            }
-            waitingReservation = reservation;
-            reservation.await(bytes, context.executor(), admitted -> {
-                waitingReservation = null;
+            Reservation.WaitListener onTurn = admitted -> {
                 if (admitted && !finished) {
                     source.nextChunk(size, this);
                 } else {
                     onFailure();
                 }
-            });
+            };
+            if (permit.acquire(
+                    HeapSize.ofArray(Math.min(remainingBytes, (long) size + source.maxItemBytes())), 0, onTurn)) {
+                onTurn.onWaitEnded(true);
+            }
         }
 
         private int chunkSize(Http2Stream stream) {
@@ -229,17 +176,9 @@ final class ChunkedResponses {
 
         @Override
         public void onChunk(byte[] chunk, int length, boolean isLast) {
-            var reservation = Objects.requireNonNull(chunkReservation);
-            long bytes = length > OVERSIZED_BYTES ? HeapSize.ofArray(chunk.length) : 0;
-            if (bytes > 0 && !reservation.growTo(bytes)) {
-                onFailure();
-                return;
-            }
-            reservation.shrinkTo(bytes);
-            reservation.unpin();
             Runnable writeChunk = () -> {
                 try {
-                    write(Unpooled.wrappedBuffer(chunk, 0, length), isLast, reservation);
+                    write(Unpooled.wrappedBuffer(chunk, 0, length), isLast);
                 } finally {
                     onChunkProduced();
                 }
@@ -256,7 +195,6 @@ final class ChunkedResponses {
 
         @Override
         public void onFailure() {
-            Objects.requireNonNull(chunkReservation).release();
             context.executor().execute(() -> {
                 abortResponse();
                 onChunkDone(this);
@@ -264,16 +202,14 @@ final class ChunkedResponses {
             });
         }
 
-        private void write(ByteBuf chunk, boolean isLast, Reservation reservation) {
+        private void write(ByteBuf chunk, boolean isLast) {
             if (finished) {
-                reservation.release();
                 onChunkDone(this);
                 return;
             }
             awaitingChunk = false;
             remainingBytes -= chunk.readableBytes();
             if (remainingBytes < 0 || isLast != (remainingBytes == 0)) {
-                reservation.release();
                 abortResponse();
                 onChunkDone(this);
                 throw new IllegalStateException("the message length differs from the declared length");
@@ -281,15 +217,15 @@ final class ChunkedResponses {
             var messagePrefix = prefix;
             prefix = null;
             var data = messagePrefix == null ? chunk : Unpooled.wrappedBuffer(messagePrefix, chunk);
+            long heldBytes = HeapSize.ofArray(data.readableBytes());
+            unsent.addHeldBytes(heldBytes);
+            permit.release();
             if (isLast) {
                 responses.remove(id);
                 end();
             }
-            int heldBytes = Math.min(data.readableBytes(), OVERSIZED_BYTES);
-            unsent.addHeldBytes(heldBytes);
             writer.write(context, id, data).addListener(_ -> {
                 unsent.addHeldBytes(-heldBytes);
-                reservation.release();
                 onChunkDone(this);
             });
             connection.flush(context);
@@ -298,15 +234,6 @@ final class ChunkedResponses {
             } else {
                 requestNextChunk();
             }
-        }
-
-        /// Aborts the response if the client has stalled or is too slow overall, because the response pins a
-        /// read view of the backend or heap memory.
-        private void checkProgress() {
-            if (remainingChecks-- == 0 || (++idleChecks > CHECKS_PER_TIMEOUT && !awaitingChunk)) {
-                abortResponse();
-            }
-            requestNextChunk();
         }
 
         private void abortResponse() {
@@ -327,12 +254,8 @@ final class ChunkedResponses {
         private void end() {
             finished = true;
             deferredResponses.remove(this);
-            if (waitingReservation != null) {
-                waitingReservation.release();
-            }
-            if (checkTimer != null) {
-                checkTimer.cancel(false);
-            }
+            permit.close();
+            writer.stalls.setTransferring(id, false);
         }
     }
 }

@@ -1,9 +1,7 @@
 package dev.cetera.http2;
 
-import dev.cetera.memory.MemoryBudget;
 import dev.cetera.memory.Reservation;
 import dev.cetera.memory.UnsentAccount;
-import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.Connections;
 import dev.cetera.rpc.DirectConnection;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
@@ -14,13 +12,8 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
-import io.netty.util.concurrent.Future;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -29,43 +22,32 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Responses that grpc-java buffers whole are throttled by a [ResponseBacklog].
 ///
-/// Confined to the connection's event loop, except for [#send], [#sendFrames], [#runAfterWrites], [#startWhenWritable]
-/// and [#adjustUnsentBytes].
+/// Confined to the connection's event loop, except for the methods of [DirectConnection].
 final class Http2StreamWriter implements DirectConnection {
     /// The maximum chunk size. Apart from the socket buffer, a connection holds about this much in memory.
     static final int MAX_CHUNK_BYTES = 64 * 1024;
-
-    /// The size of an event batch from which the write timeout applies to its client.
-    private static final int LARGE_BATCH_BYTES = 256 * 1024;
 
     /// The largest batch in which each message gets its own frame, as in etcd, because some clients treat a frame
     /// as a message. Larger batches share frames, which saves work for a client with thousands of watches.
     private static final int MAX_SEPARATELY_FRAMED = 4;
 
-    /// The number of progress checks per [ConnectionTimeouts#readMillis].
-    static final int CHECKS_PER_TIMEOUT = 4;
-
     private final GrpcHttp2ConnectionHandler connection;
-    private final ConnectionTimeouts timeouts;
+    private final Channel channel;
     private final LongConsumer sentBytesCounter;
     private final Calls calls;
     private final ResponseBacklog responseBacklog;
     private final UnsentAccount unsent;
     private final EventAdmission eventAdmission;
-    private final MemoryBudget chunkBudget;
+    final StreamStallMonitor stalls;
 
     /// Null until the first chunked response.
     private @Nullable ChunkedResponses chunkedResponses;
 
-    private final Map<Integer, EventStream> eventStreams = new HashMap<>();
     /// Null until the first call starts.
     private volatile @Nullable ChannelHandlerContext ctx;
     private volatile int startingStreamId;
     /// Assigned before `ctx`, whose volatile write publishes it.
     private @Nullable ResponseBatcher responseBatcher;
-
-    /// The number of chunks of large event batches that have been written on this connection.
-    private long eventChunksWritten;
 
     private boolean flushScheduled;
 
@@ -78,6 +60,8 @@ final class Http2StreamWriter implements DirectConnection {
         @Nullable
         Reservation reservation(int stream);
 
+        boolean isPlainHttp(int stream);
+
         /// Notifies the service that a call has been cancelled.
         void cancelCall(ChannelHandlerContext ctx, int stream) throws Http2Exception;
     }
@@ -89,13 +73,19 @@ final class Http2StreamWriter implements DirectConnection {
             UnsentAccount unsent,
             Calls calls) {
         this.connection = connection;
-        this.timeouts = listenerContext.timeouts();
+        this.channel = channel;
         this.sentBytesCounter = listenerContext.directServices().responseBytesCounter();
         this.unsent = unsent;
         this.responseBacklog = new ResponseBacklog(unsent);
-        this.eventAdmission = new EventAdmission(channel, unsent);
-        channel.closeFuture().addListener(_ -> eventAdmission.release());
-        this.chunkBudget = listenerContext.memory().chunks();
+        this.eventAdmission = new EventAdmission(unsent);
+        channel.closeFuture().addListener(_ -> eventAdmission.close());
+        this.stalls = new StreamStallMonitor(
+                channel.eventLoop(),
+                connection.connection(),
+                unsent,
+                listenerContext.timeouts().readMillis(),
+                calls,
+                this);
         this.calls = calls;
     }
 
@@ -153,6 +143,7 @@ final class Http2StreamWriter implements DirectConnection {
             var responses = chunkedResponses();
             sentBytesCounter.accept(size);
             calls.beginResponse(stream);
+            stalls.setTransferring(stream, true);
             responses.send(context, stream, size, source);
         });
     }
@@ -169,15 +160,16 @@ final class Http2StreamWriter implements DirectConnection {
     private void writeFrames(ChannelHandlerContext context, int stream, Frames messages, Runnable onWritten) {
         sentBytesCounter.accept(messages.contentBytes());
         var data = data(messages);
-        Function<ByteBuf, ChannelFuture> writer = data.readableBytes() < LARGE_BATCH_BYTES
-                ? part -> write(context, stream, part)
-                : eventStreams.computeIfAbsent(stream, _ -> new EventStream(context, stream))::write;
         int separatelyFramed = messages.messageCount() <= MAX_SEPARATELY_FRAMED ? messages.messageCount() - 1 : 0;
         for (int i = 0; i < separatelyFramed; i++) {
             int length = data.getInt(data.readerIndex() + 1);
-            var _ = writer.apply(data.readRetainedSlice(Frames.PREFIX_BYTES + length));
+            var _ = write(context, stream, data.readRetainedSlice(Frames.PREFIX_BYTES + length));
         }
-        writer.apply(data).addListener(_ -> onWritten.run());
+        write(context, stream, data).addListener(_ -> onWritten.run());
+        var http2Stream = connection.connection().stream(stream);
+        if (http2Stream != null && !connection.encoder().flowController().isWritable(http2Stream)) {
+            stalls.start();
+        }
         flushSoon(context);
     }
 
@@ -230,14 +222,29 @@ final class Http2StreamWriter implements DirectConnection {
     }
 
     @Override
+    public void setTransferring(int stream, boolean transferring) {
+        add(() -> stalls.setTransferring(stream, transferring));
+    }
+
+    @Override
+    public boolean isStalled(int stream) {
+        return stalls.isStalled(stream);
+    }
+
+    @Override
     public void abort(int stream) {
-        add(() -> abort(stream, Http2Error.INTERNAL_ERROR));
+        add(() -> {
+            abort(stream, Http2Error.INTERNAL_ERROR);
+            if (unsent.isStalled()) {
+                Connections.abort(channel); // nothing else frees what has been passed to the socket
+            }
+        });
     }
 
     void abort(int stream, Http2Error error) {
         var http2Stream = connection.connection().stream(stream);
         if (http2Stream != null) {
-            reset(requireContext(), stream, error);
+            reset(channel.pipeline().context(connection), stream, error);
             http2Stream.close(); // Netty would keep the queued data until the client has read the reset
         }
     }
@@ -277,7 +284,7 @@ final class Http2StreamWriter implements DirectConnection {
     /// connection's other calls slightly.
     private ChunkedResponses chunkedResponses() {
         if (chunkedResponses == null) {
-            chunkedResponses = new ChunkedResponses(this, connection, chunkBudget, unsent);
+            chunkedResponses = new ChunkedResponses(this, connection, unsent);
             connection.encoder().flowController().listener(chunkedResponses::onWritabilityChanged);
         }
         return chunkedResponses;
@@ -292,82 +299,5 @@ final class Http2StreamWriter implements DirectConnection {
         }
         var _ = connection.resetStream(context, stream, errorCode.code(), context.newPromise());
         connection.flush(context);
-    }
-
-    Future<?> scheduleChecks(ChannelHandlerContext context, Runnable check) {
-        long intervalMillis = Math.max(1, timeouts.readMillis() / CHECKS_PER_TIMEOUT);
-        // Use a fixed delay, so that checks missed during a process pause do not run in a burst.
-        return context.executor().scheduleWithFixedDelay(check, intervalMillis, intervalMillis, TimeUnit.MILLISECONDS);
-    }
-
-    /// The outgoing events of one stream. Bytes buffered for a client that does not read reduce the budget of the
-    /// others.
-    private final class EventStream {
-        private final ChannelHandlerContext context;
-        private final int stream;
-        private int pendingChunks;
-        private int idleChecks;
-        private long writtenAtLastCheck;
-        private @Nullable Future<?> checkTimer;
-
-        EventStream(ChannelHandlerContext context, int stream) {
-            this.context = context;
-            this.stream = stream;
-        }
-
-        /// Writes the data in chunks, whose completion shows whether the client is reading.
-        ChannelFuture write(ByteBuf data) {
-            if (checkTimer == null) {
-                checkTimer = scheduleChecks(context, this::checkProgress);
-            }
-            while (data.readableBytes() > MAX_CHUNK_BYTES) {
-                var _ = writeChunk(data.readRetainedSlice(MAX_CHUNK_BYTES));
-            }
-            return writeChunk(data);
-        }
-
-        private ChannelFuture writeChunk(ByteBuf chunk) {
-            pendingChunks++;
-            return Http2StreamWriter.this.write(context, stream, chunk).addListener(_ -> onChunkWritten());
-        }
-
-        private void onChunkWritten() {
-            idleChecks = 0;
-            eventChunksWritten++;
-            if (--pendingChunks == 0) {
-                end();
-            }
-        }
-
-        private void end() {
-            eventStreams.remove(stream, this);
-            if (checkTimer != null) {
-                checkTimer.cancel(false);
-            }
-        }
-
-        /// Resets the stream if it has stalled, with an error after which the client resumes its watches. If
-        /// the reset cannot be written either, closes the connection, which is the only way to free the queued
-        /// data.
-        private void checkProgress() {
-            if (isBlockedByOtherStreams()) {
-                idleChecks = 0;
-            } else if (++idleChecks == CHECKS_PER_TIMEOUT + 1) {
-                reset(context, stream, Http2Error.INTERNAL_ERROR);
-            } else if (idleChecks > 2 * CHECKS_PER_TIMEOUT) {
-                end();
-                Connections.abort(context.channel());
-            }
-        }
-
-        /// Returns whether this stream has window available and the client is reading other streams.
-        private boolean isBlockedByOtherStreams() {
-            boolean progressed = eventChunksWritten != writtenAtLastCheck;
-            writtenAtLastCheck = eventChunksWritten;
-            var http2Stream = connection.connection().stream(stream);
-            return progressed
-                    && http2Stream != null
-                    && connection.encoder().flowController().windowSize(http2Stream) > 0;
-        }
     }
 }

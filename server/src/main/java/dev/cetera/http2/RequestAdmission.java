@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 /// them; the window is widened to the request's length once that is reserved. The connection is still read, so other
 /// calls, renewals and pings continue. Other calls that do not fit are refused with `RESOURCE_EXHAUSTED`.
 ///
+/// A proxy such as HAProxy stops reading its client when one stream has no window, so that the admitted requests do not
+/// arrive either. When that blocks the queue, the waiting calls get their windows too, and are buffered whole.
+///
 /// Data for grpc-java is copied to the heap. A retained frame would pin a whole read buffer in direct memory, which the
 /// WAL, the backend and peer connections need.
 ///
@@ -85,6 +88,9 @@ final class RequestAdmission {
     private final SequencedSet<Integer> drainingStreams = new LinkedHashSet<>();
     private boolean flushScheduled;
     private int waitingCalls;
+
+    /// Whether the queue has been blocked since no call of this connection waited.
+    private boolean buffersWaitingCalls;
 
     /// Null until a call has to wait.
     private MemoryBudget.@Nullable Account waitingAccount;
@@ -274,7 +280,7 @@ final class RequestAdmission {
     }
 
     /// The accounting of one call. Confined to the event loop, except for [#onEvicted].
-    private final class Call {
+    private final class Call implements Reservation.WaitListener {
         private final int stream;
         private final CallKind kind;
         private final long baseBytes;
@@ -293,6 +299,9 @@ final class RequestAdmission {
 
         /// Covers a short call and its held frames while `callReservation` cannot.
         private @Nullable Reservation waitingReservation;
+
+        /// Whether `waitingReservation` and the window cover the whole request.
+        private boolean bufferedWhole;
 
         /// The frames that have arrived; null unless the call is waiting for its turn.
         private @Nullable List<HeldFrame> heldFrames;
@@ -363,7 +372,10 @@ final class RequestAdmission {
                     heldFrames = frames;
                     waitingCalls++;
                     callReservation.shrinkTo(0);
-                    callReservation.await(neededBytes, ctx.executor(), this::onWaitEnded);
+                    callReservation.await(neededBytes, ctx.executor(), this);
+                    if (buffersWaitingCalls) {
+                        onQueueBlocked();
+                    }
                     return true;
                 }
                 if (!callReservation.growTo(neededBytes)) { // it cannot wait, so stalled calls give way at once
@@ -395,8 +407,33 @@ final class RequestAdmission {
             }
         }
 
-        private void onWaitEnded(boolean admitted) {
+        @Override
+        public void onQueueBlocked() {
+            if (heldFrames == null
+                    || bufferedWhole
+                    || declaredBytes + Frames.PREFIX_BYTES <= ClientMemory.WINDOW_BYTES) {
+                return;
+            }
+            buffersWaitingCalls = true;
+            // With an account of its own, because the connection of a proxy carries the calls of many clients.
+            try (var account = memory.buffered().open()) {
+                var whole = account.reserve(() -> {});
+                bufferedWhole = whole.pin() && whole.admit(baseBytes + declaredBytes + declaredBytes / 32);
+                if (bufferedWhole) {
+                    waitingReservation().release();
+                    waitingReservation = whole;
+                    widenWindow(stream, declaredBytes);
+                    flushSoon();
+                }
+            } catch (Http2Exception e) {
+                connection.onError(ctx, false, e);
+            }
+        }
+
+        @Override
+        public void onWaitEnded(boolean admitted) {
             waitingCalls--;
+            buffersWaitingCalls &= waitingCalls > 0;
             var frames = heldFrames;
             if (frames == null) {
                 return; // the call has ended

@@ -2,7 +2,7 @@ package dev.cetera.http2;
 
 import dev.cetera.memory.UnsentAccount;
 import dev.cetera.memory.UnsentBudget;
-import dev.cetera.memory.UnsentBudget.Level;
+import dev.cetera.memory.UnsentBudget.Pace;
 import dev.cetera.rpc.ChunkedResponseSink;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -45,7 +45,7 @@ final class ResponseBacklog {
     /// Returns whether the unsent bytes are far above the level at which calls are queued. That level is higher for a
     /// connection that has few itself. The caller then refuses a call, which this counts.
     boolean isOverloaded() {
-        if (!budget.hasReached(account.responseBytes() < UNSENT_ALLOWANCE_BYTES ? Level.CRITICAL : Level.OVERLOADED)) {
+        if (!budget.isFullFor(account.responseBytes() < UNSENT_ALLOWANCE_BYTES ? Pace.FAST : Pace.UNKNOWN)) {
             return false;
         }
         budget.recordRefusal();
@@ -75,7 +75,7 @@ final class ResponseBacklog {
     /// toward the total of all connections. An empty queue accepts a call of any size.
     private void enqueue(ChunkedResponseSink.ScheduledCall call) {
         long bytes = CALL_BYTES + call.bytes();
-        long limit = budget.hasReached(Level.FULL) ? REDUCED_MAX_QUEUED_BYTES : MAX_QUEUED_BYTES;
+        long limit = budget.isFullFor(Pace.FAST) ? REDUCED_MAX_QUEUED_BYTES : MAX_QUEUED_BYTES;
         if (!queue.isEmpty() && queuedBytes + bytes > limit) {
             budget.recordRefusal();
             call.reject();
@@ -91,6 +91,6 @@ final class ResponseBacklog {
     private boolean hasCapacity() {
         long connectionBytes = account.responseBytes();
         return connectionBytes < UNSENT_ALLOWANCE_BYTES
-                || (connectionBytes < MAX_UNSENT_BYTES && !budget.hasReached(Level.FULL));
+                || (connectionBytes < MAX_UNSENT_BYTES && !budget.isFullFor(account.isSlow() ? Pace.SLOW : Pace.FAST));
     }
 }

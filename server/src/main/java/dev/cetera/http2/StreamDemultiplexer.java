@@ -76,7 +76,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
             ServedProtocols protocols,
             long minPingNanos) {
         super(connection.decoder().frameListener());
-        this.unsent = SendBufferMeter.install(channel, listenerContext.unsentBudget());
+        this.unsent = SendBufferMeter.install(channel, listenerContext.unsentBudget(), _ -> stalls().start());
         this.http2StreamWriter = new Http2StreamWriter(channel, connection, listenerContext, unsent, this);
         this.attributes = attributes(channel, http2StreamWriter, unsent, session);
         this.connection = connection;
@@ -274,6 +274,21 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     @Override
     public @Nullable Reservation reservation(int stream) {
         return admission == null ? null : admission.reservation(stream);
+    }
+
+    @Override
+    public boolean isPlainHttp(int stream) {
+        return httpStreams.containsKey(stream);
+    }
+
+    private StreamStallMonitor stalls() {
+        return http2StreamWriter.stalls;
+    }
+
+    @Override
+    public void onWindowUpdateRead(ChannelHandlerContext ctx, int streamId, int increment) throws Http2Exception {
+        stalls().onWindowUpdate(streamId, increment);
+        super.onWindowUpdateRead(ctx, streamId, increment);
     }
 
     @Override

@@ -67,7 +67,10 @@ public final class HttpListener implements AutoCloseable {
                     @Override
                     protected void initChannel(Channel channel) {
                         connections.add(channel);
-                        var _ = SendBufferMeter.install(channel, context.unsentBudget());
+                        SendBufferMeter.installForHttp(
+                                channel,
+                                context.unsentBudget(),
+                                context.timeouts().readMillis());
                         channel.pipeline()
                                 .addLast(TlsDetector.of(
                                         address.security(), context, Protocols.HTTP_1, _ -> httpInitializer(context)));

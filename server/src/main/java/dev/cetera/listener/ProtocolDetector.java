@@ -154,7 +154,8 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             return;
         }
         if (!context.isPeerPort()) { // clients must not cause the eviction of a raft stream
-            var _ = SendBufferMeter.install(ctx.channel(), context.unsentBudget());
+            SendBufferMeter.installForHttp(
+                    ctx.channel(), context.unsentBudget(), context.timeouts().readMillis());
         }
         context.httpConnections().add(ctx.channel());
         grpcHandler.notifyUnused(); // otherwise gRPC would close it on shutdown, possibly mid-response

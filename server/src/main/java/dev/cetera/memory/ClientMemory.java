@@ -13,16 +13,16 @@ import java.util.function.LongSupplier;
 ///
 /// @param requests for request messages, from their first byte until the response, and for short calls
 /// @param streams for calls that stay open as long as their client wants
-/// @param chunks for chunks of streamed responses that are oversized because of a single large key-value
 /// @param waiting for what has arrived of the requests that wait for `requests`
+/// @param buffered for the rest of those requests, when admitted ones cannot arrive before it
 /// @param unsentRefusals counts the calls that are refused because of [#UNSENT_BYTES]
 /// @param wideWindows one permit for each connection that may send large requests before their admission. Their data
 ///     in flight fits in a quarter of `waiting`
 public record ClientMemory(
         MemoryBudget requests,
         MemoryBudget streams,
-        MemoryBudget chunks,
         MemoryBudget waiting,
+        MemoryBudget buffered,
         RefusalLog unsentRefusals,
         Semaphore wideWindows) {
     /// The limit of a member's [UnsentBudget]. Most of it is outside the heap, where a container must hold it too. It
@@ -54,32 +54,32 @@ public record ClientMemory(
 
     /// Returns the budgets of the [HeapPlan] for client ports.
     public static ClientMemory ofHeap() {
-        return of(Budget.REQUESTS, Budget.STREAMS, Budget.CHUNKS);
+        return of(Budget.REQUESTS, Budget.STREAMS);
     }
 
     /// Returns the budgets of the [HeapPlan] for gRPC calls on peer ports.
     public static ClientMemory forPeers() {
-        return of(Budget.PEER_REQUESTS, Budget.PEER_STREAMS, Budget.PEER_CHUNKS);
+        return of(Budget.PEER_REQUESTS, Budget.PEER_STREAMS);
     }
 
-    private static ClientMemory of(Budget requests, Budget streams, Budget chunks) {
+    private static ClientMemory of(Budget requests, Budget streams) {
         var plan = HeapPlan.CURRENT;
         return of(
                 plan.newShare(requests),
                 plan.bytes(Budget.PENDING_PROPOSALS),
                 plan.newShare(streams),
-                plan.newShare(chunks),
+                plan.newShare(Budget.BUFFERED_REQUESTS),
                 plan.newShare(Budget.WAITING_REQUESTS),
                 System::nanoTime);
     }
 
     /// Returns budgets of fixed sizes. The one for waiting requests is as large as the one for requests.
-    public static ClientMemory of(long requestBytes, long streamBytes, long chunkBytes, LongSupplier nanoClock) {
+    public static ClientMemory of(long requestBytes, long streamBytes, long bufferedBytes, LongSupplier nanoClock) {
         return of(
                 HeapShare.fixed(requestBytes),
                 Long.MAX_VALUE,
                 HeapShare.fixed(streamBytes),
-                HeapShare.fixed(chunkBytes),
+                HeapShare.fixed(bufferedBytes),
                 HeapShare.fixed(requestBytes),
                 nanoClock);
     }
@@ -88,7 +88,7 @@ public record ClientMemory(
             HeapShare requests,
             long payloadBytes,
             HeapShare streams,
-            HeapShare chunks,
+            HeapShare buffered,
             HeapShare waiting,
             LongSupplier nanoClock) {
         var requestRefusals = new RefusalLog("requests in progress", "send fewer at once", nanoClock);
@@ -96,9 +96,9 @@ public record ClientMemory(
         return new ClientMemory(
                 new MemoryBudget(requests, payloadBytes, nanoClock, requestRefusals),
                 budget(streams, "open streams", "open fewer", nanoClock),
-                budget(chunks, "unsent large values", "read fewer at once", nanoClock),
                 waitingBudget,
-                new RefusalLog("unread responses", "find the clients that do not read", nanoClock),
+                budget(buffered, "buffered requests", "send fewer at once", nanoClock),
+                new RefusalLog("unsent responses", "request less at once", nanoClock),
                 new Semaphore(
                         Math.clamp(waitingBudget.limitBytes() / 4 / CONNECTION_WINDOW_BYTES, 0, Integer.MAX_VALUE)));
     }
@@ -111,7 +111,7 @@ public record ClientMemory(
     public void attach(HeapPool pool) {
         requests.attach(pool);
         streams.attach(pool);
-        chunks.attach(pool);
+        buffered.attach(pool);
         waiting.attach(pool);
     }
 }

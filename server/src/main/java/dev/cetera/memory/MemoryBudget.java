@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
 ///
 /// - A connection may hold half of the budget.
 /// - Large reservations leave the last quarter to small ones.
-/// - When memory runs short, reservations that have waited for their client for a second are evicted.
+/// - When memory runs short, reservations whose clients have [stalled][StallClock] are evicted.
 ///
 /// While less than a quarter is in use, one reservation may exceed the first two limits, so that a small heap can still
 /// receive the largest request. The fractions refer to the current size of the budget's [HeapShare].
@@ -29,8 +29,6 @@ public final class MemoryBudget {
 
     /// The largest reservation that does not count toward [#payloadLimitBytes]. It is mostly a call's overhead.
     static final long OVERHEAD_BYTES = 4 << 10;
-
-    static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /// The minimum interval between two searches for stalled reservations, which visit all of them.
     private static final long SEARCH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -68,6 +66,10 @@ public final class MemoryBudget {
 
     public long usedBytes() {
         return usedBytes.get();
+    }
+
+    public int waiterCount() {
+        return queue.size();
     }
 
     /// Returns the number of refused and evicted reservations.
@@ -150,6 +152,15 @@ public final class MemoryBudget {
         refusals.recordRefusal(usedBytes.get(), share.limitBytes());
     }
 
+    /// Returns the longest time for which a reservation has waited for its client, or -1 if none does.
+    long maxIdleNanos() {
+        long now = now();
+        return accounts.stream()
+                .mapToLong(account -> account.maxIdleNanos(now))
+                .max()
+                .orElse(-1);
+    }
+
     void evictStalled() {
         long now = now();
         long searchNanos = nextSearchNanos.get();
@@ -201,6 +212,13 @@ public final class MemoryBudget {
             evictable.remove(reservation);
         }
 
+        private synchronized long maxIdleNanos(long now) {
+            return evictable.stream()
+                    .mapToLong(reservation -> Math.max(0, reservation.idleNanos(now)))
+                    .max()
+                    .orElse(-1);
+        }
+
         private void evictStalled(long now) {
             var evicted = new ArrayList<Reservation>();
             synchronized (this) {
@@ -214,7 +232,7 @@ public final class MemoryBudget {
             }
             for (var reservation : evicted) {
                 queue.onEviction(now);
-                recordRefusal();
+                refusals.recordStall();
                 reservation.notifyEviction();
             }
         }

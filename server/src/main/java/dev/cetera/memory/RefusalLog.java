@@ -35,6 +35,15 @@ public final class RefusalLog {
         }
     }
 
+    /// Records that a client was ended by its [StallClock].
+    public void recordStall() {
+        long total = count.incrementAndGet();
+        if (tryStartLine()) {
+            LOG.warning("ended a stalled client to free its " + subject + " (" + total
+                    + " ended or refused since the start); find the client that has stopped reading or sending");
+        }
+    }
+
     /// Records a refusal that a larger heap would not prevent, because the disk of `directory` is full.
     public void recordDiskFull(Path directory) {
         long total = count.incrementAndGet();

@@ -10,8 +10,6 @@ import java.util.concurrent.ScheduledExecutorService;
 ///
 /// Guarded by the lock of its account.
 public final class Reservation {
-    /// The bytes that count as progress, so that a client cannot keep a reservation by sending single bytes.
-    private static final long PROGRESS_BYTES = 16 << 10;
 
     private enum State {
         EVICTABLE,
@@ -26,6 +24,9 @@ public final class Reservation {
         ///
         /// @param admitted false if the reservation was released meanwhile, or the budget has given up
         void onWaitEnded(boolean admitted);
+
+        /// Called while the queue waits for admitted requests that do not arrive.
+        default void onQueueBlocked() {}
     }
 
     private final MemoryBudget budget;
@@ -37,8 +38,7 @@ public final class Reservation {
     /// The part of `bytes` that the budget counts as payload.
     private long payloadBytes;
 
-    private long lastProgressNanos;
-    private long bytesSinceProgress;
+    private final StallClock clock = new StallClock();
 
     Reservation(MemoryBudget budget, MemoryBudget.Account account, Runnable onEviction) {
         this.budget = budget;
@@ -143,34 +143,17 @@ public final class Reservation {
     /// Records that more of the request has arrived.
     public void onBytesReceived(long count) {
         synchronized (account) {
-            bytesSinceProgress += count;
-            if (bytesSinceProgress >= PROGRESS_BYTES) {
-                markProgress();
-            }
+            clock.onProgress(count, budget.now());
         }
     }
 
     private void markProgress() {
-        lastProgressNanos = budget.now();
-        bytesSinceProgress = 0;
+        clock.restart(budget.now());
     }
 
     /// Protects the reservation from eviction; the transport still owns it. Returns false if it is already released.
     public boolean pin() {
         return advanceTo(State.PINNED);
-    }
-
-    /// Makes a pinned reservation evictable again, from now on.
-    public void unpin() {
-        synchronized (account) {
-            if (state == State.PINNED) {
-                state = State.EVICTABLE;
-                markProgress();
-                if (bytes > 0) {
-                    account.track(this);
-                }
-            }
-        }
     }
 
     /// Transfers the reservation to the caller, which must [#release] it. Returns false if it is already released.
@@ -211,9 +194,14 @@ public final class Reservation {
         }
     }
 
-    /// Called by the account, under its lock.
+    // Methods for the account, under its lock
+
+    long idleNanos(long nowNanos) {
+        return clock.idleNanos(nowNanos);
+    }
+
     boolean evictIfStalled(long nowNanos) {
-        if (nowNanos - lastProgressNanos < MemoryBudget.STALL_NANOS) {
+        if (!clock.isStalled(nowNanos)) {
             return false;
         }
         state = State.RELEASED;

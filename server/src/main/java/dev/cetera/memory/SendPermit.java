@@ -1,101 +1,122 @@
 package dev.cetera.memory;
 
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/// The permission to start one large response. It counts in the [UnsentBudget] in place of bytes that are yet to be
-/// produced, so that a burst of responses cannot start before the first is measured.
+/// A producer's turn to add bytes to a connection. It counts in the [UnsentBudget] in place of those bytes, so that a
+/// burst of responses cannot start before the first is measured. It can be acquired again after each release.
 ///
 /// Thread-safe; its state is guarded by the budget's lock.
 public final class SendPermit {
-    private final UnsentAccount account;
-    private final long bytes;
-    private final boolean streamed;
+    public enum Kind {
+        /// A whole message.
+        MESSAGE,
+        /// The start of a streamed response. It covers the first chunks, until it is known how fast the client reads.
+        STREAM,
+        /// A chunk of a response that has started.
+        CHUNK
+    }
 
-    private boolean granted;
-    private boolean released;
-    private long waitingBytes;
+    private enum State {
+        IDLE,
+        WAITING,
+        GRANTED,
+        CLOSED
+    }
+
+    final UnsentAccount account;
+    final Kind kind;
+    private State state = State.IDLE;
+    private long bytes;
+    private long heapBytes;
     private Reservation.@Nullable WaitListener listener;
 
-    private SendPermit(UnsentAccount account, long bytes, boolean streamed) {
+    public SendPermit(UnsentAccount account, Kind kind) {
         this.account = account;
-        this.bytes = bytes;
-        this.streamed = streamed;
+        this.kind = kind;
     }
 
-    /// Returns a permit that is to be released when the connection has been given the bytes.
-    public static SendPermit forBytes(UnsentAccount account, long bytes) {
-        return new SendPermit(account, bytes, false);
+    /// Returns true if the caller has the turn. Otherwise `resume` runs on the connection's event loop when it has,
+    /// unless the permit is closed first.
+    public boolean acquire(long turnBytes, Runnable resume) {
+        return acquire(turnBytes, 0, admitted -> {
+            if (admitted) {
+                resume.run();
+            }
+        });
     }
 
-    /// Returns a permit that is to be released when a streamed response has ended.
-    public static SendPermit forStream(UnsentAccount account) {
-        return new SendPermit(account, ClientMemory.STREAM_BYTES, true);
-    }
-
-    /// Returns false if the caller must [#await] the permit.
-    public boolean tryAcquire() {
-        return account.budget().tryAcquire(this);
-    }
-
-    /// Acquires the permit when it is its turn. May be called once.
+    /// The same for a call that is refused if too many wait.
     ///
-    /// @param heapBytes what the call holds while it waits
-    /// @param waitListener called once on the connection's event loop, also if the permit is released first
-    public void await(long heapBytes, Reservation.WaitListener waitListener) {
+    /// @param callBytes the heap that the call holds, outside any other budget, until it closes the permit
+    /// @param waitListener called once if this returns false, unless the permit is already awaited
+    public boolean acquire(long turnBytes, long callBytes, Reservation.WaitListener waitListener) {
         synchronized (account.budget()) {
-            waitingBytes = heapBytes;
-            listener = waitListener;
-            if (released) {
-                endWait(false);
-            } else {
-                account.budget().await(this);
+            if (state == State.IDLE) {
+                state = State.WAITING;
+                bytes = turnBytes;
+                heapBytes = callBytes;
+                account.budget().request(this);
+            }
+            if (state != State.GRANTED && listener == null) {
+                listener = waitListener;
+                if (state == State.CLOSED) {
+                    endWait(false);
+                }
+            }
+            return state == State.GRANTED;
+        }
+    }
+
+    /// Ends the turn, if the caller has one. The connection must have been given the bytes.
+    public void release() {
+        if (kind == Kind.STREAM) {
+            account.scheduler().schedule(this::returnBytes, UnsentAccount.SLOW_MILLIS);
+        } else {
+            returnBytes();
+        }
+    }
+
+    private void returnBytes() {
+        synchronized (account.budget()) {
+            if (state == State.GRANTED) {
+                state = State.IDLE;
+                account.addPermitted(kind, -bytes);
             }
         }
     }
 
-    /// Returns the permit, or ends the wait for it. Idempotent.
-    public void release() {
-        account.budget().release(this);
+    /// Ends the turn or the wait for good. Idempotent.
+    public void close() {
+        synchronized (account.budget()) {
+            returnBytes();
+            state = State.CLOSED;
+            account.budget().remove(this);
+            heapBytes = 0;
+            endWait(false);
+        }
     }
 
     // Methods for the budget, under its lock
 
-    boolean isPreferred() {
-        return account.isPreferred(streamed ? UnsentAccount.STREAMING_BYTES : bytes);
+    long bytes() {
+        return bytes;
     }
 
-    long waitingBytes() {
-        return waitingBytes;
+    long heapBytes() {
+        return heapBytes;
     }
 
-    Executor loop() {
-        return account.loop();
+    void grant() {
+        state = State.GRANTED;
+        account.addPermitted(kind, bytes);
+        endWait(true);
     }
 
-    /// Returns false if the permit has been released.
-    boolean grant() {
-        if (!released) {
-            granted = true;
-            account.addPermitted(bytes, streamed ? 1 : 0);
-        }
-        return granted;
-    }
-
-    void endWait(boolean admitted) {
+    private void endWait(boolean admitted) {
         var waitListener = listener;
         listener = null;
         if (waitListener != null) {
-            WaitQueue.execute(account.loop(), () -> waitListener.onWaitEnded(admitted));
-        }
-    }
-
-    void revoke() {
-        released = true;
-        endWait(false);
-        if (granted) {
-            granted = false;
-            account.addPermitted(-bytes, streamed ? -1 : 0);
+            account.scheduler().schedule(() -> waitListener.onWaitEnded(admitted), 0);
         }
     }
 }

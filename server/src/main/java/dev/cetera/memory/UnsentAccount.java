@@ -1,12 +1,12 @@
 package dev.cetera.memory;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.cetera.memory.UnsentBudget.Level;
-import java.util.concurrent.Executor;
+import dev.cetera.heap.HeapShare;
+import dev.cetera.memory.UnsentBudget.Pace;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// One connection's part of the [UnsentBudget]: the bytes that its calls hold, and those in its socket. It also tracks
-/// whether the client reads them.
+/// how the client reads them.
 ///
 /// Small responses reach the budget only at the next [#onSample]. Most are sent by then, and counting each would make
 /// all event loops contend on one counter. Thread-safe.
@@ -15,67 +15,72 @@ public final class UnsentAccount {
     public static final int FREE_BYTES = 4 << 10;
 
     /// What a connection comes to hold if its client reads nothing of a streamed response: a chunk, Netty's write
-    /// buffer and the kernel's.
+    /// buffer and the kernel's. The client's own kernel accepts less than this.
     public static final int STREAMING_BYTES = 256 << 10;
 
+    /// For the member's own calls, which never wait.
+    public static final UnsentAccount UNMETERED = new UnsentAccount(
+            new UnsentBudget(
+                    Long.MAX_VALUE,
+                    HeapShare.fixed(0),
+                    HeapShare.fixed(Long.MAX_VALUE),
+                    new RefusalLog("", "", () -> 0)),
+            (task, _) -> task.run(),
+            () -> {});
+
+    /// A client is slow when it is this far behind one that reads [#FAST_BYTES_PER_MILLI].
+    static final long SLOW_MILLIS = 250;
+
+    private static final int FAST_BYTES_PER_MILLI = 1000;
+
+    /// A socket takes this much at once, whatever its client does.
     private static final int MEDIUM_BYTES = 64 << 10;
 
-    /// The most that a connection may hold for its permits to be preferred. It exceeds Linux's largest send buffer.
-    private static final int MAX_PREFERRED_BYTES = 8 << 20;
+    /// The most that a connection may hold to count as fast. It exceeds Linux's largest send buffer.
+    private static final int MAX_FAST_BYTES = 8 << 20;
 
-    /// The bytes that count as progress, so that a client cannot avoid eviction by reading single bytes.
-    private static final int PROGRESS_BYTES = 32 << 10;
-
-    // The time without progress after which a connection is evicted, by the state of the budget
-    private static final long CONTENDED_STALL_MILLIS = 3000;
-    private static final long CRITICAL_STALL_MILLIS = 500;
-    private static final long EXHAUSTED_STALL_MILLIS = 100;
+    /// Runs tasks on the connection's event loop.
+    @FunctionalInterface
+    public interface Scheduler {
+        void schedule(Runnable task, long delayMillis);
+    }
 
     private final UnsentBudget budget;
-    private final Executor loop;
+    private final Scheduler scheduler;
     private final Runnable requestSample;
-    private final long contendedStallMillis;
     private final AtomicLong responseBytes = new AtomicLong();
 
-    @GuardedBy("this")
+    // State guarded by the lock
+
+    private final StallClock socketClock = new StallClock();
     private long heldBytes;
-
-    @GuardedBy("this")
     private long socketBytes;
-
-    @GuardedBy("this")
     private long permittedBytes;
 
-    @GuardedBy("this")
-    private int streamCount;
+    /// What the permits of starting streams have reserved for the bytes above.
+    private long reservedBytes;
 
     /// What the budget counts for this account.
-    @GuardedBy("this")
     private long chargedBytes;
 
-    @GuardedBy("this")
-    private long deliveredAtProgress;
-
-    @GuardedBy("this")
-    private long stalledMillis;
-
-    @GuardedBy("this")
+    private long deliveredBytes;
+    private long sampledNanos;
+    private long lagMillis;
     private boolean closed;
 
     /// @param requestSample has [#onSample] called soon, and then regularly until the account [#isEmpty]
-    public UnsentAccount(UnsentBudget budget, Executor loop, Runnable requestSample) {
+    public UnsentAccount(UnsentBudget budget, Scheduler scheduler, Runnable requestSample) {
         this.budget = budget;
-        this.loop = loop;
+        this.scheduler = scheduler;
         this.requestSample = requestSample;
-        this.contendedStallMillis = CONTENDED_STALL_MILLIS + budget.nextJitterMillis();
     }
 
     public UnsentBudget budget() {
         return budget;
     }
 
-    Executor loop() {
-        return loop;
+    Scheduler scheduler() {
+        return scheduler;
     }
 
     /// Returns the bytes of the gRPC responses that are buffered whole.
@@ -86,105 +91,119 @@ public final class UnsentAccount {
     public void addResponseBytes(int deltaBytes) {
         long bytes = responseBytes.addAndGet(deltaBytes);
         if (Math.abs(deltaBytes) > FREE_BYTES) {
-            charge();
+            charge(0);
         }
         if (bytes > FREE_BYTES) {
             requestSample.run();
         }
     }
 
-    /// Adjusts the other bytes that wait for the client outside the socket, such as chunks.
+    /// Adjusts the other bytes that wait for the client outside the socket, such as chunks. Their holder must not need
+    /// a permit to send them, or holders could wait for each other.
     public void addHeldBytes(long deltaBytes) {
         if (deltaBytes != 0) {
-            synchronized (this) {
-                heldBytes += deltaBytes;
-                charge();
-            }
+            charge(deltaBytes);
             requestSample.run();
         }
     }
 
-    synchronized void addPermitted(long deltaBytes, int deltaStreams) {
-        permittedBytes += deltaBytes;
-        streamCount += deltaStreams;
-        charge();
+    synchronized void addPermitted(SendPermit.Kind kind, long deltaBytes) {
+        if (kind == SendPermit.Kind.STREAM) {
+            reservedBytes += deltaBytes;
+        } else {
+            permittedBytes += deltaBytes;
+        }
+        charge(0);
     }
 
-    @GuardedBy("this")
-    private long unsentBytes() {
+    private synchronized long unsentBytes() {
         long bytes = responseBytes.get() + heldBytes + socketBytes;
         return bytes > FREE_BYTES ? bytes : 0;
     }
 
-    /// Streamed responses share the connection's buffers, so those count once for all of them.
-    private synchronized void charge() {
-        long bytes = closed ? 0 : permittedBytes + Math.max(unsentBytes(), streamCount > 0 ? STREAMING_BYTES : 0);
-        if (bytes != chargedBytes) {
-            budget.add(bytes - chargedBytes);
+    private synchronized void charge(long deltaHeldBytes) {
+        long heldChange = closed ? -heldBytes : deltaHeldBytes;
+        heldBytes += heldChange;
+        long bytes = closed ? 0 : Math.max(reservedBytes, permittedBytes + unsentBytes());
+        if (bytes != chargedBytes || heldChange != 0) {
+            budget.add(bytes - chargedBytes, heldChange, scheduler);
             chargedBytes = bytes;
         }
     }
 
-    /// Returns whether a response may pass those that wait: it is of medium size, or its client is known to read.
-    synchronized boolean isPreferred(long bytes) {
-        return chargedBytes < MAX_PREFERRED_BYTES && (bytes <= MEDIUM_BYTES || isReading());
+    synchronized boolean hasReserved(SendPermit permit) {
+        return permit.kind == SendPermit.Kind.CHUNK && permittedBytes + unsentBytes() + permit.bytes() <= reservedBytes;
     }
 
-    /// A client's kernel accepts the first bytes even if the client does not read.
-    @GuardedBy("this")
-    private boolean isReading() {
-        return deliveredAtProgress >= STREAMING_BYTES && !isStalled();
+    synchronized Pace paceFor(SendPermit permit) {
+        if (isSlow() || chargedBytes >= MAX_FAST_BYTES) {
+            return Pace.SLOW;
+        }
+        return deliveredBytes >= STREAMING_BYTES || permittedBytes + unsentBytes() + permit.bytes() <= MEDIUM_BYTES
+                ? Pace.FAST
+                : Pace.UNKNOWN;
     }
 
+    public synchronized boolean isSlow() {
+        return lagMillis >= SLOW_MILLIS;
+    }
+
+    /// Returns whether the client does not read its socket.
     public synchronized boolean isStalled() {
-        return stalledMillis >= CRITICAL_STALL_MILLIS;
+        return socketClock.isStalled(sampledNanos);
+    }
+
+    /// Returns for how long the socket has waited for the client.
+    public synchronized long idleNanos() {
+        return socketClock.idleNanos(sampledNanos);
     }
 
     /// Brings the budget up to date, and returns whether nothing counts as unsent.
     public synchronized boolean isEmpty() {
-        boolean empty = unsentBytes() == 0;
-        charge();
-        return closed || empty;
+        charge(0);
+        return closed || unsentBytes() == 0;
     }
 
     /// Records a measurement of the socket. Returns false if the connection is evicted, and must be closed.
     ///
     /// @param bufferedBytes what Netty and the kernel hold
-    /// @param deliveredBytes an estimate of all that the client has received, which may fall
+    /// @param totalBytes an estimate of all that the client has received, which may fall
     /// @param elapsedMillis the scheduled time since the last sample, so that a pause of this process is no stall
-    public boolean onSample(long bufferedBytes, long deliveredBytes, long elapsedMillis) {
-        synchronized (this) {
-            socketBytes = bufferedBytes;
-            charge();
-            deliveredAtProgress = Math.min(deliveredAtProgress, deliveredBytes);
-            stalledMillis += elapsedMillis;
-            if (deliveredBytes - deliveredAtProgress >= Math.min(PROGRESS_BYTES, unsentBytes())) {
-                deliveredAtProgress = deliveredBytes;
-                stalledMillis = 0;
-            }
-            if (closed || !mustBeEvicted()) {
-                return true;
-            }
+    public synchronized boolean onSample(long bufferedBytes, long totalBytes, long elapsedMillis) {
+        long newBytes = Math.max(0, totalBytes - deliveredBytes);
+        deliveredBytes = totalBytes;
+        socketBytes = bufferedBytes;
+        charge(0);
+        sampledNanos += TimeUnit.MILLISECONDS.toNanos(elapsedMillis);
+        socketClock.onDelivered(newBytes, sampledNanos);
+        if (socketBytes <= FREE_BYTES) {
+            socketClock.restart(sampledNanos);
         }
-        budget.onEviction();
+        long waitedMillis = unsentBytes() > UnsentBudget.SMALL_BYTES ? elapsedMillis : -elapsedMillis;
+        lagMillis = Math.clamp(lagMillis + waitedMillis - newBytes / FAST_BYTES_PER_MILLI, 0, 4 * SLOW_MILLIS);
+        if (closed) {
+            return true;
+        }
+        if (isStalled() && budget.isContended()) {
+            budget.refusals().recordStall();
+        } else if (budget.isExhausted() && mayNotRead(newBytes, elapsedMillis)) {
+            budget.recordRefusal();
+        } else {
+            return true;
+        }
         close();
         return false;
     }
 
-    @GuardedBy("this")
-    private boolean mustBeEvicted() {
-        if (budget.hasReached(Level.EXHAUSTED)) {
-            return stalledMillis >= EXHAUSTED_STALL_MILLIS || (socketBytes > MEDIUM_BYTES && !isReading());
-        }
-        if (budget.hasReached(Level.CRITICAL)) {
-            return isStalled();
-        }
-        return stalledMillis >= contendedStallMillis && (budget.hasWaiters() || budget.hasReached(Level.OVERLOADED));
+    /// The last defense of the process, when there is no time to find out whether a client has stalled.
+    private synchronized boolean mayNotRead(long newBytes, long elapsedMillis) {
+        return (elapsedMillis > 0 && newBytes == 0 && unsentBytes() > 0)
+                || (socketBytes > MEDIUM_BYTES && deliveredBytes < STREAMING_BYTES);
     }
 
     /// Returns all bytes to the budget. Later changes do not count.
     public synchronized void close() {
         closed = true;
-        charge();
+        charge(0);
     }
 }

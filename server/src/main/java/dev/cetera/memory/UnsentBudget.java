@@ -3,170 +3,191 @@ package dev.cetera.memory;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.heap.HeapPool;
 import dev.cetera.heap.HeapShare;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.SequencedSet;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Bounds the response bytes that clients have not received, whether they are in the heap, in direct memory or in the
 /// kernel's socket buffers. Each connection counts its own in an [UnsentAccount].
 ///
-/// A large response starts only with a [SendPermit]. Permits wait in the order of their arrival, except that the newest
-/// is first after an eviction: the older ones are likely to stall too. Responses that cannot wait take the usage above
-/// the limit, and the higher its [Level], the sooner a connection that does not read is evicted.
+/// Each large message and each chunk needs a [SendPermit]. Permits wait by the [Pace] of their clients, and the queues
+/// take turns. A queue serves its oldest and its newest waiter alternately, so that none starves, and a burst does not
+/// delay a call that follows it.
 ///
 /// Thread-safe. Its lock is taken before that of an account, never after.
 public final class UnsentBudget {
     /// The largest response that needs no permit.
     public static final int SMALL_BYTES = 16 << 10;
 
-    /// What waiting calls may hold even if the heap pool is empty.
-    private static final long MIN_WAITING_BYTES = 1 << 20;
+    /// What the calls with permits may hold even if the heap pool is empty.
+    private static final long MIN_CALL_BYTES = 1 << 20;
 
-    // The steps of [#nextJitterMillis]
-    private static final int JITTER_STEPS = 5;
-    private static final long JITTER_STEP_MILLIS = 500;
+    /// How a client reads. A faster one gets permits up to a higher usage, so that it does not wait for slower ones.
+    public enum Pace {
+        /// It has received too little to show that it reads.
+        UNKNOWN(1.5),
+        SLOW(1),
+        FAST(2);
 
-    /// The usage in relation to the limit.
-    public enum Level {
-        /// Only [preferred][UnsentAccount#isPreferred] permits are granted.
-        FULL(2),
-        /// No permits are granted, and the data in flight on a connection stops growing.
-        OVERLOADED(3),
-        CRITICAL(4),
-        EXHAUSTED(6);
+        private final double usageFactor;
 
-        private final int halves;
-
-        Level(int halves) {
-            this.halves = halves;
+        Pace(double usageFactor) {
+            this.usageFactor = usageFactor;
         }
     }
 
+    private static final class PermitQueue {
+        final SequencedSet<SendPermit> permits = new LinkedHashSet<>();
+        boolean newestIsNext;
+    }
+
     private final long limitBytes;
-    private final HeapShare waitingShare;
+    private final HeapShare chunkShare;
+    private final HeapShare callShare;
     private final RefusalLog refusals;
     private final AtomicLong usedBytes = new AtomicLong();
-    private final AtomicLong waitingBytes = new AtomicLong();
-    private final AtomicLong accountCount = new AtomicLong();
+    private final AtomicLong chunkBytes = new AtomicLong();
+    private final AtomicLong callBytes = new AtomicLong();
+    private final AtomicInteger waiterCount = new AtomicInteger();
     private final AtomicBoolean serveScheduled = new AtomicBoolean();
 
+    /// The queue that was served last is last.
     @GuardedBy("this")
-    private final SequencedSet<SendPermit> preferredWaiters = new LinkedHashSet<>();
+    private final SequencedMap<Pace, PermitQueue> queues = new LinkedHashMap<>();
 
-    @GuardedBy("this")
-    private final SequencedSet<SendPermit> otherWaiters = new LinkedHashSet<>();
-
-    @GuardedBy("this")
-    private boolean newestFirst;
-
-    /// The event loop that serves the waiters; null while there are none.
-    private volatile @Nullable Executor servingLoop;
-
-    /// @param waitingShare the heap of the calls that wait. They use half of it, and leave the rest to other clients
-    public UnsentBudget(long limitBytes, HeapShare waitingShare, RefusalLog refusals) {
+    /// @param chunkShare the heap of the chunks. If other budgets take it, the limit falls to a quarter
+    /// @param callShare the heap of the calls that wait or stream. They leave half of it to other clients
+    public UnsentBudget(long limitBytes, HeapShare chunkShare, HeapShare callShare, RefusalLog refusals) {
         this.limitBytes = limitBytes;
-        this.waitingShare = waitingShare;
+        this.chunkShare = chunkShare;
+        this.callShare = callShare;
         this.refusals = refusals;
+        for (var pace : Pace.values()) {
+            queues.put(pace, new PermitQueue());
+        }
     }
 
-    /// Makes the waiting calls borrow from a pool.
+    /// Makes the chunks and the calls borrow from a pool.
     public void attach(HeapPool pool) {
-        pool.add(waitingShare, waitingBytes::get);
-    }
-
-    public long limitBytes() {
-        return limitBytes;
+        pool.add(chunkShare, chunkBytes::get);
+        pool.add(callShare, callBytes::get);
     }
 
     public long usedBytes() {
         return usedBytes.get();
     }
 
-    public boolean hasReached(Level level) {
-        return usedBytes.get() >= limitBytes / 2 * level.halves;
+    /// Returns the part of the usage that is held for a socket, such as chunks.
+    public long chunkBytes() {
+        return chunkBytes.get();
     }
 
-    public boolean hasWaiters() {
-        return servingLoop != null;
+    public int waiterCount() {
+        return waiterCount.get();
+    }
+
+    public boolean isFullFor(Pace pace) {
+        long bytes = (long) (usedBytes.get() / pace.usageFactor);
+        return bytes >= limitBytes || (bytes >= limitBytes / 4 && !chunkShare.allows(bytes));
+    }
+
+    /// Returns whether other clients need what a stalled one holds.
+    public boolean isContended() {
+        return waiterCount() > 0 || isFullFor(Pace.UNKNOWN) || !allowsCalls(2 * callBytes.get());
+    }
+
+    /// Returns whether responses that cannot wait have taken the usage far beyond what permits allow.
+    boolean isExhausted() {
+        return usedBytes.get() / 3 >= limitBytes;
+    }
+
+    public RefusalLog refusals() {
+        return refusals;
     }
 
     public void recordRefusal() {
         refusals.recordRefusal(usedBytes.get(), limitBytes);
     }
 
-    /// Returns the time that a new account adds to its stall timeout. Without it, connections that stalled together
-    /// are evicted together, and the hundreds of responses that then start delay all other calls.
-    long nextJitterMillis() {
-        return accountCount.getAndIncrement() % JITTER_STEPS * JITTER_STEP_MILLIS;
-    }
-
     /// Takes no lock, so an account may call it.
-    void add(long deltaBytes) {
+    void add(long deltaBytes, long deltaChunkBytes, UnsentAccount.Scheduler scheduler) {
         usedBytes.addAndGet(deltaBytes);
-        var loop = servingLoop;
-        if (deltaBytes < 0 && loop != null && serveScheduled.compareAndSet(false, true)) {
-            WaitQueue.execute(loop, this::serve);
+        chunkBytes.addAndGet(deltaChunkBytes);
+        if (deltaBytes < 0 && waiterCount() > 0 && serveScheduled.compareAndSet(false, true)) {
+            scheduler.schedule(this::serve, 0);
         }
     }
 
-    synchronized void onEviction() {
-        newestFirst = hasWaiters();
-        recordRefusal();
-    }
-
-    synchronized boolean tryAcquire(SendPermit permit) {
-        boolean fits = permit.isPreferred()
-                ? preferredWaiters.isEmpty() && !hasReached(Level.OVERLOADED)
-                : !hasWaiters() && !hasReached(Level.FULL);
-        return fits && permit.grant();
-    }
-
-    /// Queues a permit. If the waiters then need too much heap, the oldest are refused.
-    synchronized void await(SendPermit permit) {
-        (permit.isPreferred() ? preferredWaiters : otherWaiters).add(permit);
-        waitingBytes.addAndGet(permit.waitingBytes());
-        servingLoop = permit.loop();
-        serve();
-        long maxWaitingBytes = Math.max(MIN_WAITING_BYTES, waitingShare.limitBytes() / 2);
-        while (waitingBytes.get() > maxWaitingBytes) {
-            var oldest = (otherWaiters.isEmpty() ? preferredWaiters : otherWaiters).getFirst();
-            remove(oldest);
+    /// Grants or queues a permit. If the calls then need too much heap, the oldest that wait are refused.
+    synchronized void request(SendPermit permit) {
+        callBytes.addAndGet(permit.heapBytes());
+        var pace = permit.account.paceFor(permit);
+        boolean isFirst = waiters(pace).isEmpty() && !isFullFor(pace);
+        boolean fitsHeap = permit.kind != SendPermit.Kind.STREAM || allowsCalls(callBytes.get());
+        if ((isFirst && fitsHeap) || permit.account.hasReserved(permit)) {
+            permit.grant();
+            return;
+        }
+        waiters(pace).add(permit);
+        waiterCount.incrementAndGet();
+        while (permit.heapBytes() > 0 && !allowsCalls(callBytes.get())) {
             recordRefusal();
-            oldest.endWait(false);
+            oldestWaitingCall().close();
         }
+        serve(); // the usage may have fallen before the permit was counted
     }
 
-    synchronized void release(SendPermit permit) {
-        remove(permit);
-        permit.revoke();
+    private boolean allowsCalls(long bytes) {
+        return bytes <= MIN_CALL_BYTES || callShare.allows(2 * bytes);
+    }
+
+    private SendPermit oldestWaitingCall() {
+        return Stream.of(Pace.values())
+                .flatMap(pace -> waiters(pace).stream())
+                .filter(permit -> permit.heapBytes() > 0)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private synchronized SequencedSet<SendPermit> waiters(Pace pace) {
+        return Objects.requireNonNull(queues.get(pace)).permits;
+    }
+
+    synchronized void remove(SendPermit permit) {
+        callBytes.addAndGet(-permit.heapBytes());
+        if (waiterCount() > 0 && queues.values().stream().anyMatch(queue -> queue.permits.remove(permit))) {
+            waiterCount.decrementAndGet();
+        }
     }
 
     private synchronized void serve() {
         serveScheduled.set(false);
-        serve(preferredWaiters, Level.OVERLOADED);
-        serve(otherWaiters, Level.FULL);
-    }
-
-    @GuardedBy("this")
-    private void serve(SequencedSet<SendPermit> waiters, Level limit) {
-        while (!waiters.isEmpty() && !hasReached(limit)) {
-            var next = newestFirst ? waiters.getLast() : waiters.getFirst();
-            remove(next);
-            next.endWait(next.grant());
+        for (var pace = nextPace(); pace != null; pace = nextPace()) {
+            var queue = Objects.requireNonNull(queues.get(pace));
+            queues.putLast(pace, queue);
+            var permit = queue.newestIsNext ? queue.permits.removeLast() : queue.permits.removeFirst();
+            queue.newestIsNext = !queue.newestIsNext;
+            waiterCount.decrementAndGet();
+            permit.grant();
         }
     }
 
-    @GuardedBy("this")
-    private void remove(SendPermit permit) {
-        if (preferredWaiters.remove(permit) || otherWaiters.remove(permit)) {
-            waitingBytes.addAndGet(-permit.waitingBytes());
-            if (preferredWaiters.isEmpty() && otherWaiters.isEmpty()) {
-                servingLoop = null;
-                newestFirst = false;
-            }
+    /// While faster clients wait too, slower ones share their limit. Otherwise they would never get a turn.
+    private synchronized @Nullable Pace nextPace() {
+        var fastest = waiters(Pace.FAST).isEmpty() ? Pace.UNKNOWN : Pace.FAST;
+        if (isFullFor(waiters(fastest).isEmpty() ? Pace.SLOW : fastest)) {
+            return null;
         }
+        return queues.keySet().stream()
+                .filter(pace -> !waiters(pace).isEmpty())
+                .findFirst()
+                .orElse(null);
     }
 }

@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe. Its lock is taken before that of an account, never after.
 final class WaitQueue {
-    /// The time without an admission after which all waiters are refused.
+    /// The time without an admission after which all waiters are refused, unless requests are still arriving.
     static final long GIVE_UP_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /// The time without an admission after which stalled reservations are evicted. It outlasts a pause of a client.
-    static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(3);
+    /// The time without an admission, and without progress of an admitted request, after which the queue is blocked.
+    static final long BLOCKED_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private static final long NEWEST_FIRST_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -59,6 +59,10 @@ final class WaitQueue {
         return servingLoop == null;
     }
 
+    synchronized int size() {
+        return waiters.size();
+    }
+
     synchronized void add(
             Reservation reservation, long bytes, ScheduledExecutorService loop, Reservation.WaitListener listener) {
         if (waiters.isEmpty()) {
@@ -85,7 +89,7 @@ final class WaitQueue {
         }
     }
 
-    static void execute(Executor loop, Runnable task) {
+    private static void execute(Executor loop, Runnable task) {
         try {
             loop.execute(task);
         } catch (RejectedExecutionException _) {
@@ -132,12 +136,16 @@ final class WaitQueue {
     private synchronized void poll() {
         serve();
         long stuckNanos = waiters.isEmpty() ? 0 : budget.now() - lastProgressNanos;
-        if (stuckNanos >= GIVE_UP_NANOS) {
+        long idleNanos = stuckNanos >= BLOCKED_NANOS ? budget.maxIdleNanos() : -1;
+        if (stuckNanos >= GIVE_UP_NANOS && idleNanos < 0) {
             waiters.forEach(waiter -> finish(waiter, false));
             waiters.clear();
             servingLoop = null;
-        } else if (stuckNanos >= STUCK_NANOS) {
-            budget.evictStalled();
+        } else if (idleNanos >= BLOCKED_NANOS) {
+            waiters.forEach(waiter -> execute(waiter.loop(), waiter.listener()::onQueueBlocked));
+            if (stuckNanos >= StallClock.STALL_NANOS) {
+                budget.evictStalled();
+            }
         }
         var loop = servingLoop;
         polling = loop != null;

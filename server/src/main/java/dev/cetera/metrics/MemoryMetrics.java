@@ -33,4 +33,10 @@ public final class MemoryMetrics {
                 LABEL,
                 budget);
     }
+
+    /// Exports the length of a budget's queue.
+    public void bindWaiters(String budget, LongSupplier count) {
+        registry.gauge("cetera_memory_budget_waiters", "Calls that wait for a memory budget.", LABEL, budget)
+                .bind(() -> (double) count.getAsLong());
+    }
 }

@@ -1,6 +1,6 @@
 package dev.cetera.net;
 
-import dev.cetera.rpc.RpcLimits;
+import dev.cetera.memory.StallClock;
 
 /// The timeouts of a connection. Immutable.
 ///
@@ -9,6 +9,5 @@ import dev.cetera.rpc.RpcLimits;
 ///     of a response and sending the next request
 /// @param readMillis the time that a client may go without reading any part of a large response
 public record ConnectionTimeouts(long firstBytesMillis, long requestMillis, long readMillis) {
-    public static final ConnectionTimeouts DEFAULT =
-            new ConnectionTimeouts(10_000, 60_000, RpcLimits.DEFAULT_READ_TIMEOUT_MILLIS);
+    public static final ConnectionTimeouts DEFAULT = new ConnectionTimeouts(10_000, 60_000, StallClock.TIMEOUT_MILLIS);
 }

@@ -94,6 +94,7 @@ public final class EventLoops implements AutoCloseable {
         this.heapPool = heapPool;
         this.unsentBudget = new UnsentBudget(
                 unsentBytes,
+                HeapPlan.CURRENT.newShare(HeapPlan.Budget.CHUNKS),
                 HeapPlan.CURRENT.newShare(HeapPlan.Budget.WAITING_REQUESTS),
                 clientMemory.unsentRefusals());
         unsentBudget.attach(heapPool);

@@ -2,7 +2,6 @@ package dev.cetera.net;
 
 import dev.cetera.memory.UnsentAccount;
 import dev.cetera.memory.UnsentBudget;
-import dev.cetera.memory.UnsentBudget.Level;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
@@ -16,7 +15,7 @@ import java.nio.ByteOrder;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
 
 /// Measures what Netty and the kernel hold for a client, and reports it to the connection's [UnsentAccount]. It is next
 /// to the socket, so it covers every protocol. It resets a connection that the account evicts.
@@ -31,8 +30,8 @@ public final class SendBufferMeter extends ChannelOutboundHandlerAdapter {
     /// The written bytes after which a flush samples the socket at once.
     private static final int SAMPLE_BYTES = 32 << 10;
 
-    private static final long INTERVAL_MILLIS = 50;
-    private static final long STALLED_INTERVAL_MILLIS = 500;
+    private static final long MIN_INTERVAL_MILLIS = 50;
+    private static final long MAX_INTERVAL_MILLIS = 500;
 
     /// Linux's `SO_MEMINFO` at level `SOL_SOCKET`, as far as the counters below.
     private static final RawUnixChannelOption SO_MEMINFO = new RawUnixChannelOption("SO_MEMINFO", 1, 55, 24);
@@ -45,30 +44,46 @@ public final class SendBufferMeter extends ChannelOutboundHandlerAdapter {
 
     private final Channel channel;
     private final UnsentAccount account;
+    private final Consumer<SendBufferMeter> onBacklog;
     private final AtomicBoolean sampleScheduled = new AtomicBoolean();
 
     private long writtenBytes;
     private long writtenAtSample;
     private boolean kernelReports = true;
 
-    private SendBufferMeter(Channel channel, UnsentBudget budget) {
+    private SendBufferMeter(Channel channel, UnsentBudget budget, Consumer<SendBufferMeter> onBacklog) {
         this.channel = channel;
-        this.account = new UnsentAccount(budget, channel.eventLoop(), this::requestSample);
+        this.account = new UnsentAccount(budget, this::schedule, this::requestSample);
+        this.onBacklog = onBacklog;
+    }
+
+    /// Meters an HTTP/1.1 connection, and resets it when a response has stalled for the timeout.
+    public static void installForHttp(Channel channel, UnsentBudget budget, long timeoutMillis) {
+        var _ = install(channel, budget, meter -> {
+            if (!channel.isWritable() && meter.account.idleNanos() >= TimeUnit.MILLISECONDS.toNanos(timeoutMillis)) {
+                budget.refusals().recordStall();
+                meter.reset();
+            }
+        });
     }
 
     /// Meters a connection until it closes, and returns its account.
-    public static UnsentAccount install(Channel channel, UnsentBudget budget) {
-        var meter = new SendBufferMeter(channel, budget);
+    ///
+    /// @param onBacklog runs regularly while the account is not empty
+    public static UnsentAccount install(Channel channel, UnsentBudget budget, Consumer<SendBufferMeter> onBacklog) {
+        var meter = new SendBufferMeter(channel, budget, onBacklog);
         meter.trySetOption(EpollChannelOption.TCP_NOTSENT_LOWAT, NOT_SENT_LOW_WATER_BYTES);
         channel.pipeline().addFirst(meter);
         channel.closeFuture().addListener(_ -> meter.account.close());
         return meter.account;
     }
 
-    /// Returns the account of a connection or of an HTTP/2 stream's connection, or null if that is not metered.
-    public static @Nullable UnsentAccount accountOf(Channel channel) {
+    /// Returns the account of a connection or of an HTTP/2 stream's connection.
+    public static UnsentAccount accountOf(Channel channel) {
         var meter = channel.pipeline().get(SendBufferMeter.class);
-        return meter != null ? meter.account : channel.parent() != null ? accountOf(channel.parent()) : null;
+        return meter != null
+                ? meter.account
+                : channel.parent() != null ? accountOf(channel.parent()) : UnsentAccount.UNMETERED;
     }
 
     private <T> void trySetOption(ChannelOption<T> option, T value) {
@@ -101,12 +116,21 @@ public final class SendBufferMeter extends ChannelOutboundHandlerAdapter {
 
     private void requestSample() {
         if (!sampleScheduled.get() && sampleScheduled.compareAndSet(false, true)) {
-            long millis = account.isStalled() ? STALLED_INTERVAL_MILLIS : INTERVAL_MILLIS;
-            try {
-                var _ = channel.eventLoop().schedule(() -> onTimer(millis), millis, TimeUnit.MILLISECONDS);
-            } catch (RejectedExecutionException _) {
-                // The event loop is stopping, and has closed its connections.
+            long idleMillis = TimeUnit.NANOSECONDS.toMillis(account.idleNanos());
+            long millis = Math.clamp(idleMillis / 4, MIN_INTERVAL_MILLIS, MAX_INTERVAL_MILLIS);
+            schedule(() -> onTimer(millis), millis);
+        }
+    }
+
+    private void schedule(Runnable task, long delayMillis) {
+        try {
+            if (delayMillis == 0) {
+                channel.eventLoop().execute(task);
+            } else {
+                var _ = channel.eventLoop().schedule(task, delayMillis, TimeUnit.MILLISECONDS);
             }
+        } catch (RejectedExecutionException _) {
+            // The event loop is stopping, and has closed its connections.
         }
     }
 
@@ -115,6 +139,7 @@ public final class SendBufferMeter extends ChannelOutboundHandlerAdapter {
         sample(elapsedMillis);
         if (!account.isEmpty()) {
             requestSample();
+            onBacklog.accept(this);
         }
     }
 
@@ -130,11 +155,15 @@ public final class SendBufferMeter extends ChannelOutboundHandlerAdapter {
             outbound.setUserDefinedWritability(
                     WRITABILITY_INDEX,
                     kernelBytes < UnsentAccount.STREAMING_BYTES
-                            || !account.budget().hasReached(Level.OVERLOADED));
+                            || !account.budget().isFullFor(UnsentBudget.Pace.FAST));
         } else {
-            trySetOption(ChannelOption.SO_LINGER, 0); // after an orderly close, the kernel would keep the data
-            channel.eventLoop().execute(() -> Connections.abort(channel));
+            reset();
         }
+    }
+
+    private void reset() {
+        trySetOption(ChannelOption.SO_LINGER, 0); // after an orderly close, the kernel would keep the data
+        channel.eventLoop().execute(() -> Connections.abort(channel));
     }
 
     /// Returns the memory of the socket's send buffer, or 0 if the transport or the kernel does not report it.

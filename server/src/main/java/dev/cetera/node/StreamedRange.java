@@ -14,8 +14,13 @@ public interface StreamedRange extends AutoCloseable {
     /// Returns the sum of [KeyValue#repeatedFieldBytes] over all key-values.
     long bytes();
 
+    /// Returns the size of the largest key-value, by which a chunk can exceed the size that was requested.
+    default int maxKvBytes() {
+        return 0;
+    }
+
     /// Reads the next chunk on a worker: enough key-values to reach `bytes`, and at least one. The chunk is empty
-    /// at the end, after [#close], and once the total read time has exceeded its limit.
+    /// at the end and after [#close].
     void readNext(long bytes, Callback<List<KeyValue>> callback);
 
     /// Reads all key-values at once on the calling thread.

@@ -3,6 +3,7 @@ package dev.cetera.rpc;
 import dev.cetera.memory.UnsentAccount;
 import io.grpc.Attributes;
 import io.grpc.ServerCall;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Sends a call's large response in chunks. grpc-java buffers a whole message until the client reads it, whereas this
@@ -22,6 +23,11 @@ public interface ChunkedResponseSink {
 
     /// Produces one message in chunks.
     interface Source {
+        /// Returns by how much a chunk may exceed its preferred size.
+        default int maxItemBytes() {
+            return 0;
+        }
+
         /// Produces the next chunk, on a thread that may block.
         ///
         /// @param bytes the preferred maximum size; an indivisible chunk may be larger
@@ -58,6 +64,10 @@ public interface ChunkedResponseSink {
     /// @param size the size of the message, which must equal the total size of the chunks
     void send(int streamId, int size, Source source);
 
+    /// Sets whether a call holds a view of the store or a file until its client has read on. It is then cancelled if
+    /// the client stalls for the timeout. A response passed to [#send] counts as such.
+    default void setTransferring(int streamId, boolean transferring) {}
+
     /// Runs a task that sends a small response: immediately, or on the event loop together with the other responses
     /// of the caller's [dev.cetera.loop.BatchScope].
     default void runBatched(Runnable task) {
@@ -91,6 +101,18 @@ public interface ChunkedResponseSink {
     /// Returns the sink of a call, or null for an in-process call that needs whole responses.
     static @Nullable ChunkedResponseSink of(ServerCall<?, ?> call) {
         return call.getAttributes().get(KEY);
+    }
+
+    static UnsentAccount account(Attributes attributes) {
+        return Objects.requireNonNullElse(attributes.get(UNSENT), UnsentAccount.UNMETERED);
+    }
+
+    /// Marks a call that is being passed to its service as [transferring][#setTransferring] until it ends.
+    static void markTransferring(ServerCall<?, ?> call) {
+        var sink = of(call);
+        if (sink != null) {
+            sink.setTransferring(streamId(call), true);
+        }
     }
 
     /// Returns the stream ID of a call that is being passed to its service, or 0 if it has none.

@@ -40,6 +40,11 @@ public interface DirectConnection extends ChunkedResponseSink {
         return null;
     }
 
+    /// Returns whether a stream's client has [stalled][dev.cetera.memory.StallClock].
+    default boolean isStalled(int streamId) {
+        return false;
+    }
+
     /// Resets a stream and discards its unsent messages. The client sees an error after which it resumes a watch.
     void abort(int streamId);
 

@@ -1,6 +1,7 @@
 package dev.cetera.rpc;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.memory.SendPermit;
 import io.grpc.Attributes;
 import io.grpc.ClientCall;
 import io.grpc.Drainable;
@@ -54,8 +55,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
     private boolean closeDelivered;
     /// The source of a large range response, which is produced as the client consumes it.
     private ChunkedResponseSink.@Nullable Source chunkSource;
-    /// The size of the chunks that it has yet to produce.
-    private long remainingChunkBytes;
+    private final SendPermit chunkPermit;
 
     /// Whether a chunk is being produced.
     private boolean awaitingChunk;
@@ -69,6 +69,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         this.services = services;
         this.identity = identity;
         this.attributes = attributes;
+        this.chunkPermit = new SendPermit(ChunkedResponseSink.account(attributes), SendPermit.Kind.CHUNK);
     }
 
     /// Ends both sides of the call after a listener has thrown, so that neither waits forever.
@@ -168,9 +169,8 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         }
         if (requestedResponses > 0 && chunkSource != null && !awaitingChunk) {
             awaitingChunk = true;
-            if (listener instanceof InProcessChannel.PartListener partListener) {
-                partListener.beforeChunk(remainingChunkBytes, () -> clientContext.execute(this::produceChunk));
-            } else {
+            long bytes = InProcessChannel.EXPANSION_FACTOR * ((long) CHUNK_BYTES + chunkSource.maxItemBytes());
+            if (chunkPermit.acquire(bytes, () -> clientContext.execute(this::produceChunk))) {
                 produceChunk();
             }
         }
@@ -204,6 +204,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         var source = chunkSource;
         chunkSource = null;
         if (source != null) {
+            chunkPermit.close();
             source.onDropped();
         }
     }
@@ -218,8 +219,9 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
                 if (source == null) {
                     return; // the response was dropped in the meantime
                 }
-                remainingChunkBytes -= length;
-                responseQueue.add(new Response(length == chunk.length ? chunk : Arrays.copyOf(chunk, length), false));
+                boolean isPart = !last && listener instanceof InProcessChannel.PartListener;
+                responseQueue.add(new Response(length == chunk.length ? chunk : Arrays.copyOf(chunk, length), isPart));
+                chunkPermit.release(); // the listener counts the chunk
                 if (last) {
                     chunkSource = null;
                     source.onSent();
@@ -254,7 +256,6 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         public void send(int streamId, int size, Source source) {
             clientContext.execute(() -> {
                 chunkSource = source;
-                remainingChunkBytes = size;
                 if (status == null) {
                     deliver();
                 } else {

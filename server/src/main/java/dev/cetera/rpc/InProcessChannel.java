@@ -33,19 +33,15 @@ public final class InProcessChannel {
         }
     };
 
-    /// A listener that consumes the large messages of a streaming call in parts, with [#MARSHALLER] as its
-    /// marshaller.
+    /// A listener that consumes large messages in parts, with [#MARSHALLER] as its marshaller.
     public interface PartListener {
         /// Receives a part that ends at a field boundary. It counts as one of the requested messages. The last
         /// part arrives as a message.
         void onPart(byte[] part);
-
-        /// Called before each chunk of a large unary response is read, which happens when the listener runs
-        /// `produce`. The chunk arrives as a message.
-        ///
-        /// @param remainingBytes the size of all further chunks
-        void beforeChunk(long remainingBytes, Runnable produce);
     }
+
+    /// What a caller may hold for each byte of a response, because it converts it to JSON.
+    public static final int EXPANSION_FACTOR = 2;
 
     private volatile @Nullable HandlerRegistry services;
 

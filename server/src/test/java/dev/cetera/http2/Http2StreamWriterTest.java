@@ -35,6 +35,8 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
+import io.netty.handler.codec.http2.Http2CodecUtil;
+import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.util.internal.ThreadExecutorMap;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,6 +46,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class Http2StreamWriterTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -206,15 +210,41 @@ final class Http2StreamWriterTest {
     }
 
     @Test
-    void slowResponseIsResetAfterTheTotalTimeLimit() throws Exception {
-        var values = serve(9_000, 1_000, new ConnectionTimeouts(10_000, 10_000, 100));
-        values.callbackExecutor = CompletableFuture.delayedExecutor(50, MILLISECONDS); // more than a hundred times
+    void waitingForTheMemberIsNoStall() throws Exception {
+        var values = serve(300, 1_000, new ConnectionTimeouts(10_000, 10_000, 100));
+        values.callbackExecutor = CompletableFuture.delayedExecutor(300, MILLISECONDS);
         var client = rangeAllKeys();
         client.call.request(1);
-        assertThat(client.closeStatus.get(30, SECONDS).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-        values.closed.get(30, SECONDS);
-        assertThat(values.producedBytes.get()).isPositive().isLessThan(values.bytes());
-        assertOtherConnectionIsServed();
+        assertThat(client.message.get(30, SECONDS).getKvsCount()).isEqualTo(300);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"KV/RangeStream", "Maintenance/Snapshot"})
+    void streamWithoutWindowIsResetAfterTheTimeout(String method) throws Exception {
+        var values = serve(9_000, 1_000, new ConnectionTimeouts(10_000, 10_000, 200));
+        try (var client = new FrameClient(server.address())) {
+            client.sendSetting(Http2CodecUtil.SETTINGS_INITIAL_WINDOW_SIZE, 0);
+            client.call(1, FrameClient.callHeaders(method), ALL_KEYS);
+            assertThat(client.readResponse(1).getLast().type()).isEqualTo(Http2FrameTypes.RST_STREAM);
+            await(
+                    "its view is closed",
+                    TIMEOUT,
+                    () -> server.node.openSnapshots.isEmpty()
+                            && (values.producedBytes.get() == 0 || values.closed.isDone()));
+        }
+    }
+
+    @Test
+    void stalledStreamEndsUnderContentionAndItsConnectionStays() throws Exception {
+        var values = serve(9_000, 1_000, ConnectionTimeouts.DEFAULT);
+        try (var client = new FrameClient(server.address())) {
+            client.call(1, FrameClient.callHeaders("KV/Range"), ALL_KEYS);
+            var _ = client.readFrame();
+            await("it has begun", TIMEOUT, () -> values.producedBytes.get() > 65_535);
+            server.addUnsentBytes(2 * ClientMemory.UNSENT_BYTES);
+            assertThat(client.readResponse(1).getLast().type()).isEqualTo(Http2FrameTypes.RST_STREAM);
+            assertThat(client.readUntilPingAck()).noneMatch(frame -> frame.type() == Http2FrameTypes.GO_AWAY);
+        }
     }
 
     private void putLargeValue() {
@@ -372,7 +402,7 @@ final class Http2StreamWriterTest {
 
     @Test
     void backlogQueueLimitShrinksUnderMemoryPressure() throws Exception {
-        assertExcessQueuedPutsAreRejected(3, ClientMemory.UNSENT_BYTES);
+        assertExcessQueuedPutsAreRejected(3, 2 * ClientMemory.UNSENT_BYTES);
     }
 
     @Test
@@ -384,12 +414,15 @@ final class Http2StreamWriterTest {
         await("the list is asked for", TIMEOUT, () -> rangeRequestCount() == 1);
         assertOtherConnectionIsServed();
         await("the response is buffered", TIMEOUT, () -> server.unsentBytes() > 4 << 20);
-        server.addUnsentBytes(ClientMemory.UNSENT_BYTES);
+        server.addUnsentBytes(2 * ClientMemory.UNSENT_BYTES);
         int size = 3 << 19; // above the limit for all queued calls
         var put = putRequest(ByteString.copyFromUtf8("b"), ByteString.copyFrom(new byte[size]));
         var queuedPut = new ManualCall<>(server, KVGrpc.getPutMethod(), put);
         queuedPut.call.request(1);
-        await("it waits", TIMEOUT, () -> server.unsentBytes() > ClientMemory.UNSENT_BYTES + LARGE_VALUE_BYTES + size);
+        await(
+                "it waits",
+                TIMEOUT,
+                () -> server.unsentBytes() > 2 * ClientMemory.UNSENT_BYTES + LARGE_VALUE_BYTES + size);
         unreadCall.call.request(1);
         assertThat(queuedPut.closeStatus.get(30, SECONDS).isOk()).isTrue();
     }

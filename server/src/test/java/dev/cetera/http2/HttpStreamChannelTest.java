@@ -43,13 +43,16 @@ final class HttpStreamChannelTest {
         var _ = handler.connection().remote().createStream(1, false);
         var session = SSLContext.getDefault().createSSLEngine().getSession();
         var budget = new UnsentBudget(
-                1 << 20, HeapShare.fixed(0), ClientMemory.ofHeap().unsentRefusals());
+                1 << 20,
+                HeapShare.fixed(1 << 20),
+                HeapShare.fixed(0),
+                ClientMemory.ofHeap().unsentRefusals());
         var streamChannel = new HttpStreamChannel(
                 channel.pipeline().context(handler),
                 handler,
                 1,
                 session,
-                new UnsentAccount(budget, Runnable::run, () -> {}),
+                new UnsentAccount(budget, (task, _) -> task.run(), () -> {}),
                 List.of());
         var _ = channel.eventLoop().register(streamChannel);
         var body = Unpooled.wrappedBuffer(new byte[10]);

@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Clients that request a large response and do not read their socket, and the other clients beside them.
 final class PausedReadersTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final long FULL_BYTES = UNSENT_BYTES / 2 * 3;
     private static final RangeRequest LIST = rangeRequest(bytes("list/"), bytes("list0"));
 
     private final List<FrameClient> readers = new ArrayList<>();
@@ -76,7 +77,7 @@ final class PausedReadersTest {
     @ParameterizedTest
     @ValueSource(strings = {"KV/Range", "KV/RangeStream"})
     void readersBeyondTheLimitHoldNothingAndDelayNoSmallCall(String method) throws Exception {
-        long otherBytes = UNSENT_BYTES - UnsentAccount.STREAMING_BYTES;
+        long otherBytes = FULL_BYTES - 50_000;
         server.addUnsentBytes(otherBytes);
         for (int i = 0; i < 50; i++) {
             var values = new LazyValues(1_000, 20_000);
@@ -85,7 +86,7 @@ final class PausedReadersTest {
             await("it is sent or waits", TIMEOUT, () -> values.producedBytes.get() > 0 || values.closed.isDone());
             assertThat(values.producedBytes.get() > 0).isEqualTo(i == 0);
             if (i == 1) {
-                server.addUnsentBytes(UnsentAccount.STREAMING_BYTES); // full even after an eviction of the first
+                server.addUnsentBytes(50_000); // full even after an eviction of the first
             }
         }
         server.node.streamedRange = null;
@@ -95,7 +96,7 @@ final class PausedReadersTest {
         }
         assertThat(server.hasWaitingResponses()).isTrue();
         closeReaders();
-        await("all is returned", TIMEOUT, () -> server.unsentBytes() == UNSENT_BYTES && !server.hasWaitingResponses());
+        await("all is returned", TIMEOUT, () -> server.unsentBytes() == FULL_BYTES && !server.hasWaitingResponses());
     }
 
     @Test
@@ -113,11 +114,11 @@ final class PausedReadersTest {
     @Test
     void readThatHasWaitedRunsAgain() throws Exception {
         put(100_000);
-        server.addUnsentBytes(UNSENT_BYTES);
+        server.addUnsentBytes(FULL_BYTES);
         var list = kv.range(LIST);
         await("it waits", TIMEOUT, server::hasWaitingResponses);
         put(100_001);
-        server.addUnsentBytes(-UNSENT_BYTES);
+        server.addUnsentBytes(-FULL_BYTES);
         assertThat(list.get().getKvs(0).getValue().size()).isEqualTo(100_001);
         await("all is returned", TIMEOUT, () -> server.unsentBytes() == 0);
     }
@@ -125,12 +126,12 @@ final class PausedReadersTest {
     @Test
     void writeWhoseResponseHasWaitedRunsOnce() throws Exception {
         server.node.streamedRange = new LazyValues(300, 1_000);
-        server.addUnsentBytes(UNSENT_BYTES);
+        server.addUnsentBytes(FULL_BYTES);
         var delete = kv.deleteRange(deleteRangeRequest(LIST.getKey(), LIST.getRangeEnd()));
         await("it waits", TIMEOUT, server::hasWaitingResponses);
         server.node.streamedRange = null;
         put(1);
-        server.addUnsentBytes(-UNSENT_BYTES);
+        server.addUnsentBytes(-FULL_BYTES);
         assertThat(delete.get().getPrevKvsCount()).isEqualTo(300);
         assertThat(kv.range(LIST).get().getKvsCount()).isOne();
     }
@@ -138,12 +139,16 @@ final class PausedReadersTest {
     @Test
     void largeWatchResponseWaitsAndKeepsItsPlace() {
         var channel = new EmbeddedChannel();
-        var budget =
-                new UnsentBudget(1 << 20, HeapShare.fixed(0), server.memory().unsentRefusals());
-        var others = new UnsentAccount(budget, channel.eventLoop(), () -> {});
-        var admission = new EventAdmission(channel, new UnsentAccount(budget, channel.eventLoop(), () -> {}));
+        var budget = new UnsentBudget(
+                1 << 20,
+                HeapShare.fixed(1 << 20),
+                HeapShare.fixed(0),
+                server.memory().unsentRefusals());
+        UnsentAccount.Scheduler scheduler = (task, _) -> channel.eventLoop().execute(task);
+        var others = new UnsentAccount(budget, scheduler, () -> {});
+        var admission = new EventAdmission(new UnsentAccount(budget, scheduler, () -> {}));
         var written = new ArrayList<Integer>();
-        others.addHeldBytes(1 << 20);
+        others.addHeldBytes(2 << 20);
         List.of(1, 100_000, 2).forEach(size -> admission.submit(size, () -> written.add(size)));
         admission.onFlushed();
         channel.runPendingTasks();

@@ -291,4 +291,33 @@ class RequestAdmissionTest {
         }
         assertThat(send(put(10), "identity")).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     }
+
+    /// HAProxy sends nothing more of the admitted request until the waiting one has a window.
+    @Test
+    void waitingRequestGetsItsWindowWhenAnAdmittedOneDoesNotArrive() throws Exception {
+        var _ = Budgets.fillAllBut(requestBudget, requestBudget.limitBytes() / 16 * 5 + 3 * MIB / 2);
+        sendStartOfLargePut(1);
+        sendStartOfLargePut(3);
+        var frame = client.readFrame();
+        while (frame.stream() != 3) {
+            frame = client.readFrame();
+        }
+        assertThat(frame.type()).isEqualTo(Http2FrameTypes.WINDOW_UPDATE);
+        var message = FrameClient.withGrpcPrefix(put(1_000_000));
+        for (int stream : List.of(3, 1)) {
+            for (int offset = 1000; offset < message.length; offset += 16_000) {
+                int end = Math.min(message.length, offset + 16_000);
+                client.sendFrame(
+                        Http2FrameTypes.DATA,
+                        end == message.length ? Http2Flags.END_STREAM : 0,
+                        stream,
+                        Arrays.copyOfRange(message, offset, end));
+            }
+        }
+        assertThat(client.readUntilStreamsEnd(2))
+                .filteredOn(last -> last.endsStream())
+                .extracting(last -> last.headers().getInt("grpc-status"))
+                .containsExactly(0, 0);
+        awaitEmpty(server.memory().buffered());
+    }
 }

@@ -547,7 +547,10 @@ class SecurePortTest {
                 handshakeTasks::add,
                 DirectServices.NONE,
                 new UnsentBudget(
-                        1 << 20, HeapShare.fixed(0), ClientMemory.ofHeap().unsentRefusals()),
+                        1 << 20,
+                        HeapShare.fixed(1 << 20),
+                        HeapShare.fixed(0),
+                        ClientMemory.ofHeap().unsentRefusals()),
                 ClientMemory.ofHeap());
         var listenerSecurity = new ListenerSecurity(
                 ServerTls.open(mutualTls(), TlsPolicy.DEFAULT, ServerTls.Rules.NONE),

@@ -34,7 +34,8 @@ public final class TestServer implements AutoCloseable {
     private final EventLoops eventLoops = EventLoops.create();
     private final ManagedChannel channel;
     private final OpenCalls openCalls = new OpenCalls();
-    private final UnsentAccount otherClients = new UnsentAccount(eventLoops.unsentBudget(), Runnable::run, () -> {});
+    private final UnsentAccount otherClients = new UnsentAccount(
+            eventLoops.unsentBudget(), (task, _) -> eventLoops.clientLoops().execute(task), () -> {});
 
     public TestServer() throws BindFailure {
         this(ConnectionTimeouts.DEFAULT);
@@ -121,7 +122,7 @@ public final class TestServer implements AutoCloseable {
     }
 
     public boolean hasWaitingResponses() {
-        return eventLoops.unsentBudget().hasWaiters();
+        return eventLoops.unsentBudget().waiterCount() > 0;
     }
 
     @Override

@@ -57,7 +57,7 @@ class MemoryBudgetTest {
         var late = reserve(budget.open(), "late");
         assertThat(late.growTo(6 * MIB)).isFalse();
 
-        clock.addAndGet(MemoryBudget.STALL_NANOS);
+        clock.addAndGet(StallClock.STALL_NANOS);
         dripping.onBytesReceived(1);
         progressing.onBytesReceived(64 << 10);
 

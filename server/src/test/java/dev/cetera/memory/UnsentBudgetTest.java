@@ -7,7 +7,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -16,13 +15,14 @@ class UnsentBudgetTest {
     private static final long LIMIT = 1 << 20;
 
     private final RefusalLog refusals = new RefusalLog("responses", "read them", () -> 0);
-    private final UnsentBudget budget = new UnsentBudget(LIMIT, HeapShare.fixed(8 << 20), refusals);
+    private final UnsentBudget budget =
+            new UnsentBudget(LIMIT, HeapShare.fixed(8 << 20), HeapShare.fixed(8 << 20), refusals);
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private final List<Integer> admitted = new ArrayList<>();
     private final List<Integer> refused = new ArrayList<>();
 
     private UnsentAccount connection() {
-        return new UnsentAccount(budget, tasks::add, () -> {});
+        return new UnsentAccount(budget, (task, _) -> tasks.add(task), () -> {});
     }
 
     private UnsentAccount holding(long bytes) {
@@ -34,7 +34,13 @@ class UnsentBudgetTest {
     private void requestStreams(int count) {
         for (int i = 0; i < count; i++) {
             int number = i;
-            SendPermit.forStream(connection()).await(4096, granted -> (granted ? admitted : refused).add(number));
+            if (new SendPermit(connection(), SendPermit.Kind.STREAM)
+                    .acquire(
+                            UnsentAccount.STREAMING_BYTES,
+                            4096,
+                            granted -> (granted ? admitted : refused).add(number))) {
+                admitted.add(number);
+            }
         }
         runTasks();
     }
@@ -48,8 +54,8 @@ class UnsentBudgetTest {
     @Test
     void burstOfReadersStopsAtTheLimitAndItsOldestWaitersAreRefused() {
         requestStreams(12_000);
-        assertThat(admitted).containsExactly(0, 1, 2, 3);
-        assertThat(refused).hasSize(12_000 - 4 - 1024).startsWith(4, 5);
+        assertThat(admitted).containsExactly(0, 1, 2, 3, 4, 5);
+        assertThat(refused).hasSize(12_000 - 1024).startsWith(6, 7);
         assertThat(refusals.count()).isEqualTo(refused.size());
     }
 
@@ -57,57 +63,49 @@ class UnsentBudgetTest {
     void mediumResponsesAndKnownReadersPassTheWaiters() {
         requestStreams(10);
         var reader = connection();
-        assertThat(SendPermit.forStream(reader).tryAcquire()).isFalse();
-        assertThat(SendPermit.forBytes(reader, 60_000).tryAcquire()).isTrue();
+        assertThat(acquire(reader, 200_000)).isFalse();
+        assertThat(acquire(reader, 60_000)).isTrue();
         assertThat(reader.onSample(0, 1 << 20, 50)).isTrue();
-        assertThat(SendPermit.forStream(reader).tryAcquire()).isTrue();
+        assertThat(acquire(reader, 200_000)).isTrue();
+    }
+
+    private static boolean acquire(UnsentAccount account, long bytes) {
+        return new SendPermit(account, SendPermit.Kind.MESSAGE).acquire(bytes, () -> {});
     }
 
     @Test
-    void waitersAreAdmittedInOrder() {
-        var holder = holding(LIMIT);
+    void oldestAndNewestWaiterAlternate() {
+        var holder = holding(2 * LIMIT);
         requestStreams(10);
-        holder.addHeldBytes(-LIMIT);
+        holder.close();
         runTasks();
-        assertThat(admitted).containsExactly(0, 1, 2, 3);
+        assertThat(admitted).containsExactly(0, 9, 1, 8, 2, 7);
     }
 
     @Test
-    void stalledConnectionIsEvictedOnlyForWaitersAndTheNewestIsFirst() {
-        var holder = holding(LIMIT);
-        assertThat(holder.onSample(0, 0, 10_000)).isTrue();
+    void stalledConnectionIsEvictedOnlyWhenOthersWait() {
+        var holder = connection();
+        assertThat(holder.onSample(LIMIT, 0, 600_000)).isTrue();
         requestStreams(10);
-        assertThat(holder.onSample(0, 0, 50)).isFalse();
-        runTasks();
-        assertThat(admitted).containsExactly(9, 8, 7, 6);
-    }
-
-    @Test
-    void connectionsThatStallTogetherAreEvictedAtDifferentTimes() {
-        var stalled = Stream.generate(() -> holding(LIMIT / 10)).limit(10).toList();
-        requestStreams(100);
-
-        var evictions = new ArrayList<Long>();
-        for (int millis = 500; millis <= 5500; millis += 500) {
-            evictions.add(stalled.stream()
-                    .filter(account -> !account.onSample(0, 0, 500))
-                    .count());
-        }
-
-        assertThat(evictions).containsExactly(0L, 0L, 0L, 0L, 0L, 2L, 2L, 2L, 2L, 2L, 0L);
+        assertThat(holder.onSample(LIMIT, 0, 50)).isFalse();
     }
 
     @ParameterizedTest
-    @CsvSource({"3, 3000", "4, 500", "6, 100"})
-    void higherUsageEvictsSoonerButNotAConnectionThatReads(int halves, long stallMillis) {
-        var reader = connection(); // the first has no jitter
-        holding(LIMIT / 2 * halves);
-        for (int i = 1; i <= 10; i++) {
-            assertThat(reader.onSample(100_000, i * 300_000L, stallMillis)).isTrue();
-        }
-        assertThat(reader.onSample(100_000, 3_000_001, stallMillis - 1)).isTrue();
-        assertThat(reader.onSample(100_000, 3_000_002, 1)).isFalse();
-        assertThat(budget.usedBytes()).isEqualTo(LIMIT / 2 * halves);
+    @CsvSource({"0, 3000", "500000, 6500", "50000000, 10000"})
+    void timeUntilAStallGrowsWithWhatTheClientMayHaveBuffered(long receivedBytes, long stallMillis) {
+        var reader = connection();
+        holding(2 * LIMIT);
+        assertThat(reader.onSample(50_000, receivedBytes, 0)).isTrue();
+        assertThat(reader.onSample(50_000, receivedBytes + 1, stallMillis - 1)).isTrue();
+        assertThat(reader.onSample(50_000, receivedBytes + 2, 2)).isFalse();
+    }
+
+    @Test
+    void exhaustedBudgetEvictsAtTheFirstSampleWithoutProgress() {
+        var reader = connection();
+        holding(3 * LIMIT);
+        assertThat(reader.onSample(100_000, 300_000, 50)).isTrue();
+        assertThat(reader.onSample(100_000, 300_000, 50)).isFalse();
     }
 
     @Test

@@ -68,10 +68,11 @@ public record HeapPlan(long heapBytes) {
         CHUNKS(Use.SERVING, 2, 32),
         /// What has arrived of the requests that wait for [#REQUESTS] or [#PEER_REQUESTS].
         WAITING_REQUESTS(Use.SERVING, 0, 48),
+        /// The rest of those requests, when admitted ones cannot arrive before it.
+        BUFFERED_REQUESTS(Use.SERVING, 0, WHOLE_POOL),
         CONNECTIONS(Use.SERVING, 2, WHOLE_POOL),
-        PEER_REQUESTS(Use.MEMBER, 1, 32),
+        PEER_REQUESTS(Use.MEMBER, 2, 32),
         PEER_STREAMS(Use.MEMBER, 1, 16),
-        PEER_CHUNKS(Use.MEMBER, 1, 32),
         /// Raft messages that wait for a peer, and posted ones that are being received. They have their own limits, so
         /// that clients cannot stall replication, and they reduce what the other budgets can borrow.
         PEER_MESSAGES(Use.MEMBER, 0, WHOLE_POOL),

@@ -69,7 +69,7 @@ record SimServices(
                 ELECTION_NANOS,
                 new WatchDispatcher.Environment(time, executors::run, executors::wakeWatchDispatcher));
         // Disable the read timeout, which uses real time and would make runs nondeterministic.
-        var limits = new RpcLimits(128, 1_500_000, RpcLimits.NO_TIMEOUT, simLimits.unreadBytes());
+        var limits = new RpcLimits(128, 1_500_000, simLimits.unreadBytes());
         var node = DelayingNode.of(localNode, executors);
         var services = new Services(
                 node,

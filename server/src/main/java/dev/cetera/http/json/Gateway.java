@@ -26,10 +26,9 @@ public final class Gateway {
     ///
     /// @param channel the channel to the services; each call is authenticated by its own metadata
     /// @param maxJsonBytes the maximum size of the JSON of one message
-    /// @param ioTimeoutMillis the timeout for receiving the body of a single-request call, and for a client that
-    ///     reads nothing
+    /// @param ioTimeoutMillis the timeout for receiving the body of a single-request call
     /// @param memory the budgets for requests and open streams
-    /// @param responseMemory the memory budget for responses that are buffered until they are written
+    /// @param responseMemory the memory budget for joining the parts of messages
     record CallContext(
             InProcessChannel channel,
             int maxJsonBytes,
@@ -41,8 +40,7 @@ public final class Gateway {
     ///
     /// @param channel the channel to the member's services
     /// @param maxMessageBytes the maximum size of a gRPC request
-    /// @param ioTimeoutMillis the timeout for receiving the body of a single-request call, and for a client that
-    ///     reads nothing
+    /// @param ioTimeoutMillis the timeout for receiving the body of a single-request call
     public Gateway(InProcessChannel channel, int maxMessageBytes, long ioTimeoutMillis) {
         this(channel, maxMessageBytes, ioTimeoutMillis, ClientMemory.ofHeap());
     }
@@ -54,7 +52,7 @@ public final class Gateway {
 
     /// Creates a gateway with the given response budget.
     ///
-    /// @param responseMemory the memory budget for responses that are buffered until they are written
+    /// @param responseMemory the memory budget for joining the parts of messages
     Gateway(InProcessChannel channel, int maxMessageBytes, long ioTimeoutMillis, ResponseMemoryBudget responseMemory) {
         this(channel, maxMessageBytes, ioTimeoutMillis, ClientMemory.ofHeap(), responseMemory);
     }

@@ -2,7 +2,6 @@ package dev.cetera.http.json;
 
 import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
-import dev.cetera.apply.ResponseMemoryBudget;
 import dev.cetera.memory.ClientMemory;
 import dev.cetera.memory.Reservation;
 import dev.cetera.memory.UnsentAccount;
@@ -41,7 +40,7 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
     private final RequestReader reader;
     private final GatewayMemory memory;
     private final MessageParts parts;
-    private final @Nullable UnsentAccount unsent;
+    private final UnsentAccount unsent;
     private Metadata metadata = new Metadata();
     private @Nullable ClientCall<Q, byte[]> call;
     private @Nullable Future<?> bodyDeadline;
@@ -54,21 +53,10 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
     private boolean paused;
     /// Whether the response has ended or the client has disconnected.
     private boolean finished;
-    /// The bytes reserved from the response budget for the latest response chunk, and (next field) for the one
-    /// before it.
+    /// What the message or part that is being written counts in the response budget, and (next field) in `unsent`.
     private long reservedBytes;
 
-    private long previousReservedBytes;
-
-    /// The same for chunks that are too small for a reservation, and count in `unsent`.
     private long heldBytes;
-
-    private long previousHeldBytes;
-
-    /// Whether the response arrives in chunks, which then count in `chunks` and not in the response budget.
-    private volatile boolean chunked;
-
-    private @Nullable ChunkMemory chunks;
 
     GatewayCall(ChannelHandlerContext ctx, Gateway.CallContext callContext, Route<Q> route, ResponseSink responseSink) {
         this.ctx = ctx;
@@ -81,7 +69,7 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
         this.parts = new MessageParts(callContext.responseMemory());
         this.reader = new RequestReader(route.dialect());
         this.jsonResponse = new JsonResponse(
-                ctx, route, responseSink, this::requestNext, this::finish, callContext.ioTimeoutMillis());
+                ctx, route, responseSink, this::requestNext, this::finish, this::releaseResponseMemory);
     }
 
     /// Admits the call and starts its timers.
@@ -242,10 +230,9 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
         var clientCall = call;
         if (clientCall == null) {
             var connection = ClientConnection.of(ctx.channel().remoteAddress(), TlsState.session(ctx.channel()));
-            var attributes = Attributes.newBuilder().set(ClientConnection.KEY, connection);
-            if (unsent != null) {
-                attributes.set(ChunkedResponseSink.UNSENT, unsent);
-            }
+            var attributes = Attributes.newBuilder()
+                    .set(ClientConnection.KEY, connection)
+                    .set(ChunkedResponseSink.UNSENT, unsent);
             clientCall = callContext
                     .channel()
                     .onBehalfOf(new Metadata(), attributes.build())
@@ -294,44 +281,20 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
         memory.close();
         releaseResponseMemory();
         parts.drop();
-        if (chunks != null) {
-            chunks.close();
-        }
         cancelTimer(bodyDeadline);
         cancelTimer(deadline);
         resumeReading();
     }
 
     private void releaseResponseMemory() {
-        callContext.responseMemory().release(reservedBytes + previousReservedBytes);
+        callContext.responseMemory().release(reservedBytes);
         reservedBytes = 0;
-        previousReservedBytes = 0;
-        addHeldBytes(-heldBytes - previousHeldBytes);
+        unsent.addHeldBytes(-heldBytes);
         heldBytes = 0;
-        previousHeldBytes = 0;
-    }
-
-    private static int heldBytesOf(byte[] message) {
-        return message.length > UnsentAccount.FREE_BYTES && message.length <= ResponseMemoryBudget.UNRESERVED_BYTES
-                ? message.length
-                : 0;
-    }
-
-    private void addHeldBytes(long deltaBytes) {
-        if (unsent != null) {
-            unsent.addHeldBytes(deltaBytes);
-        }
     }
 
     private void requestNext() {
-        callContext.responseMemory().release(previousReservedBytes); // that chunk has been written
-        previousReservedBytes = 0;
-        addHeldBytes(-previousHeldBytes);
-        previousHeldBytes = 0;
-        if (route.isServerStreaming()) {
-            releaseResponseMemory(); // the last message is written, and the next may not come for a long time
-        }
-        if (call != null) {
+        if (call != null && !finished) {
             call.request(1);
         }
     }
@@ -374,48 +337,19 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
         receive(part, false);
     }
 
-    @Override
-    public void beforeChunk(long remainingBytes, Runnable produce) {
-        chunked = true;
-        ctx.executor().execute(() -> {
-            if (finished) {
-                return;
-            }
-            if (chunks == null) {
-                chunks = new ChunkMemory(callContext.memory().chunks(), ctx.executor(), this::rejectResponse);
-            }
-            chunks.beforeChunk(remainingBytes, produce);
-        });
-    }
-
     private void receive(byte[] message, boolean isLast) {
-        // Reserve before the handoff, or the event loop's queue could hold an unbounded number of messages.
-        long bytes = !chunked && message.length > ResponseMemoryBudget.UNRESERVED_BYTES ? message.length : 0;
-        var budget = callContext.responseMemory();
-        if (budget.tryReserve(bytes)) {
-            addHeldBytes(heldBytesOf(message));
-            ctx.executor().execute(() -> deliver(message, bytes, isLast));
-        } else {
-            callContext.memory().unsentRefusals().recordRefusal(budget.reservedBytes(), budget.limitBytes());
-            ctx.executor().execute(this::rejectResponse);
-        }
+        // Count it before the handoff, or the event loop's queue could hold an unbounded number of messages.
+        long bytes = message.length > UnsentAccount.FREE_BYTES
+                ? (long) InProcessChannel.EXPANSION_FACTOR * message.length
+                : 0;
+        unsent.addHeldBytes(bytes);
+        ctx.executor().execute(() -> deliver(message, bytes, isLast));
     }
 
     private void deliver(byte[] message, long bytes, boolean isLast) {
-        if (finished) {
-            callContext.responseMemory().release(bytes);
-            addHeldBytes(-heldBytesOf(message));
-            return;
-        }
-        previousHeldBytes += heldBytes;
-        heldBytes = heldBytesOf(message);
-        if (chunks != null && !chunks.onChunkReceived(message.length)) {
-            rejectResponse();
-            return;
-        }
-        previousReservedBytes += reservedBytes;
-        reservedBytes = bytes;
-        if (!isLast && parts.tryBuffer(message)) {
+        heldBytes += bytes;
+        if (finished || (!isLast && route.isServerStreaming() && parts.tryBuffer(message))) {
+            releaseResponseMemory();
             requestNext();
             return;
         }
@@ -425,16 +359,6 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
             jsonResponse.onMessage(joined);
         } else {
             jsonResponse.onPart(joined);
-        }
-    }
-
-    private void rejectResponse() {
-        if (!finished && call != null) {
-            jsonResponse.overrideStatus(Refusal.ANSWER_TOO_LARGE.status());
-            call.cancel("cannot buffer the response", null);
-            if (chunks != null) {
-                jsonResponse.discard();
-            }
         }
     }
 

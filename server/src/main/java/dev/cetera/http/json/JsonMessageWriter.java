@@ -59,6 +59,10 @@ final class JsonMessageWriter {
         if (!needsInput()) {
             throw new IllegalStateException("the previous chunk has not been written yet");
         }
+        setInput(part);
+    }
+
+    private void setInput(byte[] part) {
         chunkStart += chunkBytes;
         chunkBytes = part.length;
         in = newInput(part);
@@ -99,6 +103,9 @@ final class JsonMessageWriter {
                 beginMessage(field.getMessageType(), in.readRawVarint32(), out);
             } else {
                 writeValue(field, in, out);
+            }
+            if (chunkBytes > 0 && in.isAtEnd()) {
+                setInput(new byte[0]); // the caller no longer counts the chunk
             }
         } catch (IOException e) {
             throw new UncheckedIOException("cannot parse the service's response", e);

@@ -4,20 +4,17 @@ import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.util.concurrent.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Writes a call's responses as JSON: one object, or one object per line for a stream. Chunks are written only while
 /// the connection is writable, and the next message is requested once the previous one is fully written. A message that
 /// arrives in chunks still forms one object. Each line is a single chunk unless it is very large.
 ///
-/// A client that reads nothing for too long is disconnected, because it may pin a read view of the store or a large
-/// part of the heap. Confined to the event loop.
+/// Confined to the event loop.
 final class JsonResponse {
     /// The largest response that Go's server buffers in full and sends with a `Content-Length`.
     private static final int MAX_UNCHUNKED_BYTES = 2048;
@@ -28,15 +25,12 @@ final class JsonResponse {
     /// as Go's server sends them.
     private static final int STREAM_CHUNK_BYTES = 8 << 20;
 
-    /// The lowest read rate assumed for a client, in bytes per millisecond. Progress within a chunk cannot be observed.
-    private static final int MIN_BYTES_PER_MILLI = 16;
-
     private final ChannelHandlerContext ctx;
     private final Route<?> route;
     private final ResponseSink responseSink;
     private final Runnable requestNext;
     private final Runnable onFinished;
-    private final long writeTimeoutMillis;
+    private final Runnable onConsumed;
 
     /// Whether [#writePending] is running. Its writes may call it reentrantly.
     private boolean isWriting;
@@ -44,13 +38,8 @@ final class JsonResponse {
     /// The message that is being written.
     private @Nullable JsonMessageWriter writer;
 
-    /// The latest chunk of a unary response. It is held back until another chunk follows or the call succeeds.
+    /// The last chunk of a unary response. It is held back until the call succeeds.
     private byte @Nullable [] heldChunk;
-
-    private @Nullable Future<?> writeTimeout;
-
-    /// The time allowed for reading the latest chunk, in addition to the write timeout.
-    private long chunkMillis;
 
     private @Nullable Status finalStatus;
     /// A status set by the gateway, which overrides the service's.
@@ -62,20 +51,20 @@ final class JsonResponse {
     ///
     /// @param requestNext requests the next message
     /// @param onFinished run once, when nothing more will be written
-    /// @param writeTimeoutMillis the timeout for a client that reads nothing
+    /// @param onConsumed run when the connection has been given all of a message or part
     JsonResponse(
             ChannelHandlerContext ctx,
             Route<?> route,
             ResponseSink responseSink,
             Runnable requestNext,
             Runnable onFinished,
-            long writeTimeoutMillis) {
+            Runnable onConsumed) {
         this.ctx = ctx;
         this.route = route;
         this.responseSink = responseSink;
         this.requestNext = requestNext;
         this.onFinished = onFinished;
-        this.writeTimeoutMillis = writeTimeoutMillis;
+        this.onConsumed = onConsumed;
     }
 
     /// Sends an error response that does not come from the service.
@@ -102,17 +91,13 @@ final class JsonResponse {
         if (route.isServerStreaming()) {
             write(message);
             complete();
-        } else if (heldChunk == null) {
-            heldChunk = message;
-            requestNext.run();
         } else {
-            write(heldChunk);
             heldChunk = message;
         }
         writePending();
     }
 
-    /// Writes a part of a stream's message. The last part is passed to [#onMessage].
+    /// Writes a part of a message. The last part is passed to [#onMessage].
     void onPart(byte[] part) {
         write(part);
         writePending();
@@ -157,11 +142,6 @@ final class JsonResponse {
         } finally {
             isWriting = false;
         }
-        cancelTimer(writeTimeout);
-        if (prepareWrite() && !responseSink.isEnded()) {
-            writeTimeout =
-                    ctx.executor().schedule(this::disconnect, writeTimeoutMillis + chunkMillis, TimeUnit.MILLISECONDS);
-        }
     }
 
     /// Returns whether there is data to write. The held-back chunk becomes writable once the call has succeeded.
@@ -183,15 +163,6 @@ final class JsonResponse {
     void drop() {
         writer = null;
         heldChunk = null;
-        cancelTimer(writeTimeout);
-    }
-
-    /// Gives up the chunks of a unary response that have not been written, because their memory is no longer reserved.
-    void discard() {
-        heldChunk = null;
-        if (responseSink.isStarted()) {
-            disconnect();
-        }
     }
 
     private void disconnect() {
@@ -200,14 +171,8 @@ final class JsonResponse {
         }
     }
 
-    private static void cancelTimer(@Nullable Future<?> timer) {
-        if (timer != null) {
-            timer.cancel(false);
-        }
-    }
-
-    /// Writes the next chunk of a message. A streamed message stays current until the connection is writable again,
-    /// because it occupies memory until then; only then is the next message requested.
+    /// Writes the next chunk of a message. The next message of a stream is requested only when the connection is
+    /// writable again.
     private void write(JsonMessageWriter message) {
         if (message.isFinished()) {
             writer = null;
@@ -233,6 +198,7 @@ final class JsonResponse {
         if (!message.isFinished()) {
             send(out);
             if (message.needsInput() && finalStatus == null) {
+                onConsumed.run();
                 requestNext.run();
             }
             return;
@@ -240,6 +206,7 @@ final class JsonResponse {
         if (route.isServerStreaming()) {
             ByteBufUtil.writeAscii(out, "}\n");
             send(out);
+            onConsumed.run();
             return;
         }
         writer = null;
@@ -255,7 +222,6 @@ final class JsonResponse {
         if (!responseSink.isStarted()) {
             responseSink.begin(200, headers());
         }
-        chunkMillis = chunk.readableBytes() / MIN_BYTES_PER_MILLI;
         responseSink.writeChunk(chunk);
     }
 

@@ -5,7 +5,7 @@ import dev.cetera.memory.ClientMemory;
 import dev.cetera.memory.MemoryBudget;
 import dev.cetera.memory.Reservation;
 import dev.cetera.memory.SendPermit;
-import dev.cetera.net.ConnectionDeadline;
+import dev.cetera.memory.UnsentAccount;
 import dev.cetera.net.SendBufferMeter;
 import dev.cetera.v2.V2Event;
 import dev.cetera.v2.V2Watcher;
@@ -32,13 +32,12 @@ final class ReplyWriter {
     private final boolean isHead;
     private final MemoryBudget streamBudget;
     private final long headBytes;
-    private final ConnectionDeadline stallDeadline;
+    private final SendPermit startPermit;
+    private final SendPermit chunkPermit;
     private @Nullable Body body;
     private @Nullable V2Watcher watcher;
     private Consumer<V2Event> onEventSent = _ -> {};
     private @Nullable Reservation reservation;
-    private @Nullable SendPermit permit;
-    private boolean blocked;
     private boolean scheduled;
     private boolean closed;
 
@@ -46,19 +45,15 @@ final class ReplyWriter {
     ///
     /// @param streamBudget the budget for watches
     /// @param headBytes the memory used by the request line and headers
-    /// @param stallTimeoutMillis the timeout for a client that reads nothing of a pending response
-    ReplyWriter(
-            ChannelHandlerContext ctx,
-            HttpRequest request,
-            MemoryBudget streamBudget,
-            long headBytes,
-            long stallTimeoutMillis) {
+    ReplyWriter(ChannelHandlerContext ctx, HttpRequest request, MemoryBudget streamBudget, long headBytes) {
         this.ctx = ctx;
         this.sink = new HttpResponseSink(ctx, request);
         this.isHead = request.method().equals(HttpMethod.HEAD);
         this.streamBudget = streamBudget;
         this.headBytes = headBytes;
-        this.stallDeadline = new ConnectionDeadline(stallTimeoutMillis);
+        var account = SendBufferMeter.accountOf(ctx.channel());
+        this.startPermit = new SendPermit(account, SendPermit.Kind.STREAM);
+        this.chunkPermit = new SendPermit(account, SendPermit.Kind.CHUNK);
     }
 
     void sendContinue() {
@@ -106,25 +101,20 @@ final class ReplyWriter {
             sink.end(Map.of());
             return;
         }
-        var account = SendBufferMeter.accountOf(ctx.channel());
-        permit = account == null ? null : SendPermit.forStream(account);
-        if (permit == null || permit.tryAcquire()) {
-            beginLongBody(text, reply.body());
-            return;
-        }
-        permit.await(ClientMemory.STREAM_BYTES + headBytes + text.capacity(), admitted -> {
+        Reservation.WaitListener onTurn = admitted -> {
             if (admitted && !closed) {
-                beginLongBody(text, reply.body());
+                body = reply.body();
+                sink.writeChunk(encode(text));
+                startPermit.release();
+                resume();
             } else {
                 var _ = ctx.close();
             }
-        });
-    }
-
-    private void beginLongBody(CharSequence firstChunk, Body rest) {
-        body = rest;
-        sink.writeChunk(encode(firstChunk));
-        resume();
+        };
+        long heapBytes = ClientMemory.STREAM_BYTES + headBytes + text.capacity();
+        if (startPermit.acquire(UnsentAccount.STREAMING_BYTES, heapBytes, onTurn)) {
+            onTurn.onWaitEnded(true);
+        }
     }
 
     private boolean reserve() {
@@ -155,7 +145,9 @@ final class ReplyWriter {
     private void writeChunk() {
         scheduled = false;
         var pendingBody = body;
-        if (pendingBody == null || isBlocked()) {
+        if (pendingBody == null
+                || !ctx.channel().isWritable()
+                || (!pendingBody.isEmpty() && !chunkPermit.acquire(CHUNK_CHARS, this::resume))) {
             return;
         }
         // Streaming clients parse each chunk separately, so a chunk never spans two events.
@@ -168,22 +160,12 @@ final class ReplyWriter {
             var text = new StringBuilder();
             pendingBody.drainTo(text, CHUNK_CHARS);
             sink.writeChunk(encode(text));
+            chunkPermit.release();
             resume();
         } else if (watcher == null || watcher.isFinished()) {
             close();
             sink.end(Map.of());
         }
-    }
-
-    private boolean isBlocked() {
-        boolean wasBlocked = blocked;
-        blocked = !ctx.channel().isWritable();
-        if (!blocked) {
-            stallDeadline.stop();
-        } else if (!wasBlocked) {
-            stallDeadline.start(ctx);
-        }
-        return blocked;
     }
 
     private ByteBuf encode(CharSequence text) {
@@ -193,11 +175,9 @@ final class ReplyWriter {
     /// Releases the response's resources. Idempotent.
     void close() {
         closed = true;
-        if (permit != null) {
-            permit.release();
-        }
+        startPermit.close();
+        chunkPermit.close();
         body = null;
-        stallDeadline.stop();
         closeWatcher();
     }
 

@@ -150,7 +150,7 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
                         + header.getValue().length();
             }
             this.headBytes = bytes;
-            this.writer = new ReplyWriter(ctx, head, memory.streams(), headBytes, timeoutMillis);
+            this.writer = new ReplyWriter(ctx, head, memory.streams(), headBytes);
             this.reservation = account.reserve(() -> ctx.executor().execute(() -> reject(Refusal.TOO_MANY_REQUESTS)));
         }
 

@@ -9,8 +9,7 @@ import dev.cetera.schema.KeyValue;
 import java.util.List;
 
 /// A [StreamedRange] that reads from the store. Thread-safe: the underlying cursor has its own lock.
-record BackendRange(RangeCursor cursor, BlockingExecutor executor, CallOrigin origin)
-        implements StreamedRange {
+record BackendRange(RangeCursor cursor, BlockingExecutor executor, CallOrigin origin) implements StreamedRange {
     @Override
     public long kvCount() {
         return cursor.kvCount();
@@ -19,6 +18,11 @@ record BackendRange(RangeCursor cursor, BlockingExecutor executor, CallOrigin or
     @Override
     public long bytes() {
         return cursor.bytes();
+    }
+
+    @Override
+    public int maxKvBytes() {
+        return cursor.maxKvBytes();
     }
 
     @Override

@@ -3,7 +3,6 @@ package dev.cetera.node.request;
 import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.apply.DeferredResponse;
-import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.RangeCursor;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.CallOrigin;
@@ -20,11 +19,8 @@ import java.util.Objects;
 /// large. Each method takes ownership of its cursor, and passes it on with the response or closes it. Thread-safe.
 ///
 /// @param maxInlineBytes the size up to which a result is read at once
-record CursorResponses(
-        SortMemory sortMemory,
-        BlockingExecutor executor,
-        TimeSource time,
-        long maxInlineBytes) {
+record CursorResponses(SortMemory sortMemory, BlockingExecutor executor, long maxInlineBytes) {
+
     /// Measures a range as part of a [BlockingExecutor.Scan], and returns the action that completes it.
     Runnable respondToRange(CallOrigin origin, RangeCursor cursor, Callback<RawRangeResponse> callback)
             throws IOException {
@@ -94,8 +90,7 @@ record CursorResponses(
     }
 
     private StreamedRange stream(CallOrigin origin, RangeCursor cursor) {
-        var range = new BackendRange(cursor, executor, origin);
-        return new DeadlineRange(range, time, time.nanos());
+        return new BackendRange(cursor, executor, origin);
     }
 
     /// Returns a callback that runs `cleanUp` before it passes on a refusal.

@@ -65,11 +65,8 @@ final class KeyRequests {
         this.store = machine.store();
         this.requests = requests;
         this.executor = executor;
-        this.responses = new CursorResponses(
-                sortMemory,
-                executor,
-                time,
-                store.limits().inlineRangeBytes());
+        this.responses =
+                new CursorResponses(sortMemory, executor, store.limits().inlineRangeBytes());
         this.time = time;
         this.metrics = metrics;
         this.slowRequests = slowRequests;

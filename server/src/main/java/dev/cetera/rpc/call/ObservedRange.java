@@ -37,6 +37,11 @@ record ObservedRange(StreamedRange range, Consumer<List<KeyValue>> observer) imp
     }
 
     @Override
+    public int maxKvBytes() {
+        return range.maxKvBytes();
+    }
+
+    @Override
     public void readNext(long bytes, Callback<List<KeyValue>> callback) {
         range.readNext(bytes, observing(callback));
     }

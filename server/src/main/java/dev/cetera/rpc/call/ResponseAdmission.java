@@ -63,52 +63,53 @@ final class ResponseAdmission<T> implements Callback<T> {
                 ? call.getAttributes().get(ChunkedResponseSink.UNSENT)
                 : null;
         if (account == null || admit(account, value, stream, size)) {
-            callback.onSuccess(value);
-            if (permit != null && stream == null) {
-                permit.release(); // the connection now counts the response itself
-            }
+            send(value);
+        }
+    }
+
+    private void send(T value) {
+        callback.onSuccess(value);
+        if (permit != null) {
+            permit.release(); // the connection now counts the response itself
         }
     }
 
     /// Returns whether the result may be sent now. If not, the call continues when its wait has ended.
     private boolean admit(UnsentAccount account, T value, @Nullable StreamedRange stream, long size) {
-        var newPermit = stream == null ? SendPermit.forBytes(account, size) : SendPermit.forStream(account);
+        var newPermit = new SendPermit(account, stream == null ? SendPermit.Kind.MESSAGE : SendPermit.Kind.STREAM);
         permit = newPermit;
         releaseWithCall.accept(newPermit);
-        if (newPermit.tryAcquire()) {
-            return true;
-        }
-        memory.release(); // waiting calls must not fill the budget that small requests need
+        long turnBytes = stream == null ? size : UnsentAccount.STREAMING_BYTES + 2L * stream.maxKvBytes();
         long heapBytes = ClientMemory.STREAM_BYTES + (long) PARSED_FACTOR * request.getSerializedSize();
+        memory.release(); // waiting calls must not fill the budget that small requests need
         if (stream != null && !isRead(request)) {
             long inlineBytes = ClientRequest.encodedSize(value) - stream.bytes();
-            newPermit.await(heapBytes + inlineBytes, admitted -> {
+            return newPermit.acquire(turnBytes, heapBytes + inlineBytes, admitted -> {
                 if (admitted) {
-                    callback.onSuccess(value);
+                    send(value);
                 } else {
                     stream.close();
                     callback.onError(Refusal.ANSWER_TOO_LARGE); // a client may repeat after "too many requests"
                 }
             });
-            return false;
         }
-        if (stream != null) {
-            stream.close();
-        }
-        newPermit.await(heapBytes, admitted -> {
+        boolean acquired = newPermit.acquire(turnBytes, heapBytes, admitted -> {
             if (admitted) {
                 operation.accept(this);
             } else {
                 callback.onError(Refusal.TOO_MANY_REQUESTS);
             }
         });
-        return false;
+        if (!acquired && stream != null) {
+            stream.close();
+        }
+        return acquired;
     }
 
     @Override
     public void onError(Refusal error) {
         if (permit != null) {
-            permit.release();
+            permit.close();
         }
         callback.onError(error);
     }

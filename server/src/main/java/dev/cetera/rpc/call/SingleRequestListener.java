@@ -73,7 +73,7 @@ public abstract class SingleRequestListener<Q extends Message, A> extends Server
     private void releasePermit() {
         var current = permit;
         if (current != null) {
-            current.release();
+            current.close();
         }
     }
 

@@ -36,6 +36,11 @@ final class StreamedResponseEncoder implements ChunkedResponseSink.Source {
     }
 
     @Override
+    public int maxItemBytes() {
+        return unreadRange.maxKvBytes();
+    }
+
+    @Override
     public void nextChunk(int bytes, ChunkedResponseSink.ChunkConsumer chunkConsumer) {
         unreadRange.readNext(bytes, new Callback<>() {
             @Override

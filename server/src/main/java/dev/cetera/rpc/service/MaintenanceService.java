@@ -73,12 +73,7 @@ final class MaintenanceService {
                         .unary(MaintenanceGrpc.getDowngradeMethod(), DowngradeRequest.parser(), this::downgrade)
                         .stream(
                                 MaintenanceGrpc.getSnapshotMethod(),
-                                new SnapshotStream(
-                                        node,
-                                        snapshotDurations,
-                                        snapshotExecutor,
-                                        limits.readTimeoutMillis(),
-                                        interceptor))
+                                new SnapshotStream(node, snapshotDurations, snapshotExecutor, interceptor))
                         .build();
     }
 

@@ -4,16 +4,17 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.CodedOutputStream;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.memory.SendPermit;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.node.StreamedRange;
+import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.ClientConnection;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.call.ClientRequest;
 import dev.cetera.rpc.call.RangeEncoder;
 import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.SingleRequestListener;
-import dev.cetera.rpc.call.StreamIdleTimeout;
 import dev.cetera.rpc.interceptor.CallerContext;
 import dev.cetera.schema.KeyValue;
 import io.grpc.Metadata;
@@ -31,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Streams a range as partial responses from a single revision, as in etcd 3.7. All but the last contain only
 /// key-values; the last also has the header, `more` and `count`. Merged, they equal the response of `Range`. Each chunk
-/// is read after the client has consumed the previous one, so a large range needs little memory on either side. The
-/// stream is aborted if the client reads nothing for too long. Thread-safe.
+/// is read after the client has consumed the previous one, so a large range needs little memory on either side.
+/// Thread-safe.
 final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Chunk> {
     /// The approximate size of the key-values in one message, well below the default receive limit of clients.
     static final int CHUNK_BYTES = 256 * 1024;
@@ -132,15 +133,15 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
         @GuardedBy("this")
         private boolean reading;
 
-        @GuardedBy("this")
-        private final StreamIdleTimeout streamIdleTimeout =
-                new StreamIdleTimeout(limits.readTimeoutMillis(), this::onIdleTimeout);
+        private final SendPermit chunkPermit;
 
         private final Metadata headers;
 
         Exchange(ServerCall<InputStream, Chunk> call, Metadata headers) {
             super(call, RangeRequest.parser(), limits.maxMessageBytes());
             this.headers = headers;
+            this.chunkPermit = new SendPermit(ChunkedResponseSink.account(call.getAttributes()), SendPermit.Kind.CHUNK);
+            ChunkedResponseSink.markTransferring(call);
         }
 
         @Override
@@ -194,9 +195,9 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
         @Override
         public void onCancel() {
             super.onCancel();
+            chunkPermit.close();
             Remainder pending;
             synchronized (this) {
-                streamIdleTimeout.stop();
                 pending = remainder;
                 remainder = null;
             }
@@ -205,36 +206,24 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
             }
         }
 
-        private void onIdleTimeout() {
-            Remainder pending;
-            synchronized (this) {
-                pending = remainder;
-                if (pending == null || reading) {
-                    return; // the client has cancelled, or has resumed reading
-                }
-                remainder = null;
-            }
-            pending.range.close();
-            call.close(StreamIdleTimeout.TIMED_OUT, new Metadata());
-        }
-
         /// Reads the next chunk if the client is ready. Readiness is checked under the lock, and `onReady`
         /// fires after it changes, so no signal is lost.
         private void readNextChunk() {
             Remainder next;
             synchronized (this) {
                 next = remainder;
-                if (next == null || reading) {
+                if (next == null || reading || !call.isReady()) {
                     return;
                 }
-                if (!call.isReady()) {
-                    streamIdleTimeout.start();
-                    return;
-                }
-                streamIdleTimeout.stop();
                 reading = true;
             }
             setUnsentBytes(0);
+            if (chunkPermit.acquire((long) CHUNK_BYTES + next.range.maxKvBytes(), () -> read(next))) {
+                read(next);
+            }
+        }
+
+        private void read(Remainder next) {
             next.range.readNext(CHUNK_BYTES, new Callback<>() {
                 @Override
                 public void onSuccess(List<KeyValue> kvs) {
@@ -252,9 +241,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
         private void send(Remainder source, List<KeyValue> kvs) {
             if (kvs.isEmpty()) {
                 onCancel();
-                if (!call.isCancelled()) {
-                    call.close(StreamIdleTimeout.TIMED_OUT, new Metadata());
-                }
+                onError(Refusal.ANSWER_TOO_LARGE);
                 return;
             }
             int bytes = listedBytes(kvs);
@@ -282,6 +269,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
         /// Sends a chunk, which counts as unsent until the call is ready for the next one.
         private void send(Chunk chunk, int bytes) {
             setUnsentBytes(Math.max(MIN_BUFFER_BYTES, bytes));
+            chunkPermit.release();
             call.sendMessage(chunk);
             if (call.isCancelled()) {
                 setUnsentBytes(0); // the cancellation may have been reported earlier

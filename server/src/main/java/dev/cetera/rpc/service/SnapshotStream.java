@@ -7,6 +7,8 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.SnapshotRequest;
 import dev.cetera.api.etcdserverpb.SnapshotResponse;
 import dev.cetera.logs.Log;
+import dev.cetera.memory.SendPermit;
+import dev.cetera.memory.UnsentAccount;
 import dev.cetera.metrics.Histogram;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
@@ -14,7 +16,6 @@ import dev.cetera.node.SnapshotSource;
 import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.call.ClientRequest;
 import dev.cetera.rpc.call.RequestInterceptor;
-import dev.cetera.rpc.call.StreamIdleTimeout;
 import dev.cetera.rpc.interceptor.CallerContext;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Streams the backend file in chunks, the last of which is the SHA-256 of all the others. Reads may block on the disk,
 /// so they run on a thread that may block, and only while the client keeps up: no more is buffered than the transport
-/// has asked for. The stream is aborted if the client reads nothing for too long. Thread-safe.
+/// has asked for. Thread-safe.
 final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotResponse> {
     static final int CHUNK_BYTES = 32 * 1024;
 
@@ -43,20 +44,16 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
     private final Node node;
     private final Histogram durations;
     private final Executor executor;
-    private final long readTimeoutMillis;
     private final RequestInterceptor interceptor;
 
     /// Creates the handler.
     ///
     /// @param executor the executor for tasks that may block on the disk
-    /// @param readTimeoutMillis the timeout for a client that reads nothing
-    SnapshotStream(
-            Node node, Histogram durations, Executor executor, long readTimeoutMillis, RequestInterceptor interceptor) {
+    SnapshotStream(Node node, Histogram durations, Executor executor, RequestInterceptor interceptor) {
         this.interceptor = interceptor;
         this.node = node;
         this.durations = durations;
         this.executor = executor;
-        this.readTimeoutMillis = readTimeoutMillis;
     }
 
     @Override
@@ -85,13 +82,15 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         @GuardedBy("this")
         private int heldBytes;
 
-        @GuardedBy("this")
-        private final StreamIdleTimeout streamIdleTimeout =
-                new StreamIdleTimeout(readTimeoutMillis, this::onIdleTimeout);
+        private final UnsentAccount account;
+        private final SendPermit permit;
 
         Download(ServerCall<InputStream, SnapshotResponse> call, Metadata headers) {
             this.headers = headers;
             this.call = call;
+            this.account = ChunkedResponseSink.account(call.getAttributes());
+            this.permit = new SendPermit(account, SendPermit.Kind.CHUNK);
+            ChunkedResponseSink.markTransferring(call);
         }
 
         @Override
@@ -113,8 +112,8 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         public void onCancel() {
             synchronized (this) {
                 cancelled = true;
-                setHeldBytes(0);
             }
+            onComplete();
             scheduleSend();
         }
 
@@ -130,7 +129,6 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
             call.sendHeaders(new Metadata());
             synchronized (this) {
                 transfer = new Transfer(source);
-                setHeldBytes(cancelled ? 0 : HELD_BYTES);
             }
             scheduleSend();
         }
@@ -138,13 +136,11 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         @Override
         public void onComplete() {
             setHeldBytes(0);
+            permit.close();
         }
 
         private synchronized void setHeldBytes(int bytes) {
-            var account = call.getAttributes().get(ChunkedResponseSink.UNSENT);
-            if (account != null) {
-                account.addHeldBytes(bytes - heldBytes);
-            }
+            account.addHeldBytes(bytes - heldBytes);
             heldBytes = bytes;
         }
 
@@ -189,14 +185,9 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
                 if (current == null) {
                     return false;
                 }
-                sending = cancelled || call.isReady();
-                if (!sending) {
-                    streamIdleTimeout.start();
-                    return false;
-                }
-                streamIdleTimeout.stop();
                 if (!cancelled) {
-                    return true;
+                    sending = call.isReady() && takeTurn();
+                    return sending;
                 }
                 transfer = null;
             }
@@ -204,19 +195,14 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
             return false;
         }
 
-        private void onIdleTimeout() {
-            Transfer stalledTransfer;
-            synchronized (this) {
-                stalledTransfer = transfer;
-                if (stalledTransfer == null || sending) {
-                    return; // the client has cancelled, or has resumed reading
-                }
-                sending = true;
+        private synchronized boolean takeTurn() {
+            if (!permit.acquire(HELD_BYTES, this::scheduleSend)) {
+                setHeldBytes(0); // the call is ready, so the socket has its chunks
+                return false;
             }
-            executor.execute(() -> {
-                LOG.warning("failed to send database snapshot (" + StreamIdleTimeout.TIMED_OUT.getDescription() + ")");
-                end(stalledTransfer, StreamIdleTimeout.TIMED_OUT);
-            });
+            setHeldBytes(HELD_BYTES);
+            permit.release();
+            return true;
         }
 
         private void end(Transfer endedTransfer, Status status) {

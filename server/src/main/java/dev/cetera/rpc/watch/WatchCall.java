@@ -79,8 +79,8 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     private Client client;
 
     private @Nullable WatchStream stream;
-    /// Null unless a large revision is being sent.
-    private @Nullable TransferTimeout transferTimeout;
+    /// Whether a large revision is being sent.
+    private boolean transferring;
 
     private boolean flushScheduled;
     private boolean hasHadWatch;
@@ -341,9 +341,11 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
         return true;
     }
 
-    /// See [WatchSender#evictIfStalled].
     void evictIfStalled() {
-        sender.evictIfStalled();
+        if (sender.isStalled()) {
+            dispatcher.memory().evicted();
+            abort();
+        }
     }
 
     @Override
@@ -367,34 +369,16 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
         dispatcher.memory().revisionTooLarge(revision, maxEventBytes());
     }
 
-    /// Ends the call if its client delays a large revision for too long.
-    void checkTransfer(WatchHub hub, long nowNanos) {
-        if (transferTimeout != null && transferTimeout.isExpired(sender.isReady(), nowNanos)) {
-            close(hub);
-            sender.abort();
-        }
-    }
-
     @Override
     public void abort() {
         close(dispatcher.hub());
         sender.abort();
     }
 
-    private void timeTransfer(WatchMessage message, boolean endsResponse) {
-        if (endsResponse) {
-            transferTimeout = null;
-            dispatcher.endTransfer(this);
-        } else if (transferTimeout != null) {
-            transferTimeout.sent(message.size());
-        } else if (limits.readTimeoutMillis() != RpcLimits.NO_TIMEOUT) {
-            transferTimeout = new TransferTimeout(limits.readTimeoutMillis(), dispatcher.beginTransfer(this));
-        }
-    }
-
     private void send(WatchMessage message, boolean endsResponse) {
-        if (!endsResponse || transferTimeout != null) {
-            timeTransfer(message, endsResponse);
+        if (transferring == endsResponse) {
+            transferring = !endsResponse;
+            sender.setTransferring(transferring);
         }
         sender.send(message);
         var response = message.response();

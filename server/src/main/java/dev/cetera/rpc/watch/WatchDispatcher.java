@@ -25,8 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The watch state machine, which has no thread or clock of its own. It owns the [WatchHub] and all watch calls, and
 /// does a bounded amount of work in each [#runBatch]. [WatchLoop] drives it from a dedicated thread, and the simulator
-/// in
-/// an order that it chooses.
+/// in an order that it chooses.
 ///
 /// Thread-safe for producers: the applier calls [#publish] and event loops submit commands, and neither blocks. The
 /// inbox needs no bound, because each call has at most one request in it (the next is requested after the response) and
@@ -96,8 +95,6 @@ public final class WatchDispatcher {
     private final List<WatchCall> callsToFlush = new ArrayList<>();
     /// Calls that were sent nothing because unread events filled their budget.
     private final Set<WatchCall> throttledCalls = new LinkedHashSet<>();
-    /// Calls that have been sent a part of a response, but not its end.
-    private final Set<WatchCall> transferringCalls = new LinkedHashSet<>();
 
     private int pagesInFlight;
     private long nextTickNanos;
@@ -215,17 +212,6 @@ public final class WatchDispatcher {
     void unregister(WatchCall call) {
         calls.remove(call);
         throttledCalls.remove(call);
-        transferringCalls.remove(call);
-    }
-
-    /// Runs [WatchCall#checkTransfer] at each tick from now on, and returns the current time.
-    long beginTransfer(WatchCall call) {
-        transferringCalls.add(call);
-        return time.nanos();
-    }
-
-    void endTransfer(WatchCall call) {
-        transferringCalls.remove(call);
     }
 
     /// Notifies the call that it is ready once unread events fit their budget again.
@@ -264,9 +250,8 @@ public final class WatchDispatcher {
             hub.tick(now);
             checkLeader(now);
             redirectIfUnavailable(now);
-            List.copyOf(transferringCalls).forEach(call -> call.checkTransfer(hub, now));
             if (memory.isFull()) {
-                calls.forEach(WatchCall::evictIfStalled);
+                List.copyOf(calls).forEach(WatchCall::evictIfStalled);
             }
         }
         if (!throttledCalls.isEmpty() && !memory.isFull()) {

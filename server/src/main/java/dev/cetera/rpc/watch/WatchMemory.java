@@ -15,7 +15,7 @@ import dev.cetera.watch.WatchStream;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Bounds the memory of all watchers, and of the events that gRPC clients have not read yet. Thread-safe.
+/// Bounds the memory of all watchers, and of the events that clients have not read yet. Thread-safe.
 public final class WatchMemory {
     private static final Log LOG = Log.of("etcdserver");
     private static final long LOG_INTERVAL_NANOS = 10_000_000_000L;
@@ -66,21 +66,30 @@ public final class WatchMemory {
 
     /// Accounts for messages that are passed to a connection; [#onSent] must follow.
     void onSending(Frames frames) {
-        long bytes = frames.bytes().length;
+        eventBytes.addAndGet(frames.bytes().length);
         for (var array : frames.leadingArrays()) {
-            bytes += referenceCounts.merge(array, 1, Integer::sum) == 1 ? HeapSize.ofArray(array.length) : 0;
+            retain(array, HeapSize.ofArray(array.length));
         }
-        eventBytes.addAndGet(bytes);
     }
 
     void onSent(Frames frames) {
-        long bytes = frames.bytes().length;
+        eventBytes.addAndGet(-frames.bytes().length);
         for (var array : frames.leadingArrays()) {
-            var remainingReferences =
-                    referenceCounts.computeIfPresent(array, (_, count) -> count == 1 ? null : count - 1);
-            bytes += remainingReferences == null ? HeapSize.ofArray(array.length) : 0;
+            release(array, HeapSize.ofArray(array.length));
         }
-        eventBytes.addAndGet(-bytes);
+    }
+
+    /// Counts an object that streams may share, until each has released it.
+    void retain(Object shared, long bytes) {
+        if (referenceCounts.merge(shared, 1, Integer::sum) == 1) {
+            eventBytes.addAndGet(bytes);
+        }
+    }
+
+    void release(Object shared, long bytes) {
+        if (referenceCounts.computeIfPresent(shared, (_, count) -> count == 1 ? null : count - 1) == null) {
+            eventBytes.addAndGet(-bytes);
+        }
     }
 
     /// Returns whether unread events exceed their budget, so that no stream may be sent more. Watchers then fall
@@ -97,7 +106,7 @@ public final class WatchMemory {
 
     /// Records that a stream was reset to free its unread events.
     void evicted() {
-        eventRefusals.recordRefusal(eventBytes.get(), Math.min(eventLimitBytes, eventShare.limitBytes()));
+        eventRefusals.recordStall();
     }
 
     /// Records that a watch was canceled because one revision does not fit in a message.

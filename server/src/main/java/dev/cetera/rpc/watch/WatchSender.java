@@ -2,10 +2,14 @@ package dev.cetera.rpc.watch;
 
 import dev.cetera.heap.HeapPlan;
 import dev.cetera.heap.HeapPlan.Budget;
+import dev.cetera.memory.SendPermit;
+import dev.cetera.memory.UnsentAccount;
+import dev.cetera.memory.UnsentBudget;
 import dev.cetera.metrics.Counter;
 import dev.cetera.metrics.WatchSendMetrics;
 import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.DirectConnection;
+import dev.cetera.rpc.InProcessChannel;
 import dev.cetera.rpc.PartialMessageSink;
 import dev.cetera.rpc.interceptor.MetricsInterceptor;
 import io.grpc.Metadata;
@@ -43,9 +47,11 @@ sealed interface WatchSender {
     /// Discards the queued messages when either side ends the call.
     void discardQueued();
 
-    /// Called at each tick while unread events exceed their budget. Resets the stream if its client has not read a
-    /// response for ten such ticks.
-    default void evictIfStalled() {}
+    /// Returns whether messages wait for a client that has [stalled][dev.cetera.memory.StallClock].
+    boolean isStalled();
+
+    /// See [ChunkedResponseSink#setTransferring].
+    default void setTransferring(boolean transferring) {}
 
     /// Ends the call of a client that does not read, with an error after which it resumes its watches.
     void abort();
@@ -76,7 +82,7 @@ sealed interface WatchSender {
                     memory);
         }
         call.setOnReadyThreshold(maxUnsentBytes);
-        return new Unbatched(call, maxUnsentBytes, inFlightBytes);
+        return new Unbatched(call, maxUnsentBytes, onReady, inFlightBytes, memory);
     }
 
     /// Sends messages one at a time: to an in-process caller, which requests each after handling the previous one,
@@ -90,7 +96,12 @@ sealed interface WatchSender {
         private final ServerCall<?, WatchMessage> call;
         private final int maxUnsentBytes;
         private final AtomicLong inFlightBytes;
-        /// Non-empty only while the call is not ready.
+        private final Runnable onReady;
+        private final WatchMemory memory;
+        private final UnsentAccount account;
+        private final SendPermit permit;
+
+        /// Non-empty only while the call is not ready, or waits for the permit to copy a large message.
         private final Queue<WatchMessage> queue = new ArrayDeque<>();
 
         /// Null if the caller needs whole messages.
@@ -103,7 +114,16 @@ sealed interface WatchSender {
         /// need a history page, which costs the same however few of its messages can be sent.
         private boolean full;
 
-        private Unbatched(ServerCall<?, WatchMessage> call, int maxUnsentBytes, AtomicLong inFlightBytes) {
+        private Unbatched(
+                ServerCall<?, WatchMessage> call,
+                int maxUnsentBytes,
+                Runnable onReady,
+                AtomicLong inFlightBytes,
+                WatchMemory memory) {
+            this.onReady = onReady;
+            this.memory = memory;
+            this.account = ChunkedResponseSink.account(call.getAttributes());
+            this.permit = new SendPermit(account, SendPermit.Kind.MESSAGE);
             this.call = call;
             this.partSink = ChunkedResponseSink.of(call) instanceof PartialMessageSink sink ? sink : null;
             this.maxUnsentBytes = maxUnsentBytes;
@@ -137,9 +157,27 @@ sealed interface WatchSender {
 
         private void enqueue(WatchMessage message) {
             queue.add(message);
+            if (isLarge(message)) {
+                memory.retain(
+                        message.response().events(), message.response().events().size());
+            }
             adjustUnsentBytes(MESSAGE_OVERHEAD_BYTES + message.size());
             full |= unsentBytes >= maxUnsentBytes;
             flush();
+        }
+
+        private static boolean isLarge(WatchMessage message) {
+            return message.size() > UnsentBudget.SMALL_BYTES;
+        }
+
+        private void dequeue() {
+            var message = queue.remove();
+            adjustUnsentBytes(-MESSAGE_OVERHEAD_BYTES - message.size());
+            if (isLarge(message)) {
+                memory.release(
+                        message.response().events(), message.response().events().size());
+                permit.release();
+            }
         }
 
         private void adjustUnsentBytes(long deltaBytes) {
@@ -150,22 +188,32 @@ sealed interface WatchSender {
         @Override
         public void flush() {
             while (!queue.isEmpty() && call.isReady()) {
-                var next = queue.remove();
-                adjustUnsentBytes(-MESSAGE_OVERHEAD_BYTES - next.size());
+                var next = queue.element();
+                if (isLarge(next) && !permit.acquire((long) InProcessChannel.EXPANSION_FACTOR * next.size(), onReady)) {
+                    break;
+                }
                 if (partSink == null || next.isLast()) {
                     call.sendMessage(next);
                 } else {
                     partSink.sendPart(next.toByteArray());
                 }
+                dequeue();
             }
             full &= !queue.isEmpty();
         }
 
         @Override
         public void discardQueued() {
-            queue.clear();
+            while (!queue.isEmpty()) {
+                dequeue();
+            }
             pendingParts.clear();
-            adjustUnsentBytes(-unsentBytes);
+            permit.close();
+        }
+
+        @Override
+        public boolean isStalled() {
+            return !queue.isEmpty() && account.isStalled();
         }
 
         @Override
@@ -186,8 +234,6 @@ sealed interface WatchSender {
         /// read could otherwise have thousands of small ones in flight.
         private static final int BATCH_OVERHEAD_BYTES = 512;
 
-        private static final int MAX_STALLED_TICKS = 10;
-
         private final ServerCall<?, WatchMessage> call;
         private final DirectConnection directConnection;
         private final int streamId;
@@ -199,7 +245,6 @@ sealed interface WatchSender {
         private final AtomicInteger unsentBytes = new AtomicInteger();
 
         private final WatchMemory memory;
-        private final AtomicInteger stalledTicks = new AtomicInteger();
         private final MessageFramer batch = new MessageFramer();
         private final @Nullable WatchSendMetrics metrics;
         /// Times the current batch; null while that is empty.
@@ -269,18 +314,19 @@ sealed interface WatchSender {
                         batchTiming.recordWritten();
                     }
                     memory.onSent(frames);
-                    stalledTicks.set(0);
                     onWritten(length);
                 });
             }
         }
 
         @Override
-        public void evictIfStalled() {
-            if (unsentBytes.get() > 0 && stalledTicks.incrementAndGet() == MAX_STALLED_TICKS) {
-                memory.evicted();
-                abort();
-            }
+        public boolean isStalled() {
+            return unsentBytes.get() > 0 && directConnection.isStalled(streamId);
+        }
+
+        @Override
+        public void setTransferring(boolean transferring) {
+            directConnection.setTransferring(streamId, transferring);
         }
 
         @Override

@@ -8,7 +8,6 @@ import com.google.gson.JsonParser;
 import dev.cetera.http.LazyValues;
 import dev.cetera.listener.TestServer;
 import dev.cetera.memory.ClientMemory;
-import dev.cetera.memory.MemoryBudget;
 import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.ListenerSecurity;
 import dev.cetera.rpc.InProcessChannel;
@@ -22,6 +21,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -35,16 +35,17 @@ final class LongResponsesTest {
     /// The gateway in front of a fake node.
     private static final class GatewayServer implements AutoCloseable {
         final TestServer server;
-        final MemoryBudget chunkBudget;
+
         private final HttpClient client = HttpClient.newHttpClient();
 
         GatewayServer(long ioTimeoutMillis) throws Exception {
-            var memory = ClientMemory.of(8 << 20, 8 << 20, 8 << 20, () -> 0);
-            chunkBudget = memory.chunks();
+
             var channel = new InProcessChannel();
-            var gateway = new Gateway(channel, TestServer.LIMITS.maxMessageBytes(), ioTimeoutMillis, memory);
+            var gateway = new Gateway(channel, TestServer.LIMITS.maxMessageBytes(), 60_000);
             server = new TestServer(
-                    ConnectionTimeouts.DEFAULT, ListenerSecurity.NONE, () -> List.of(gateway.newHandler()));
+                    new ConnectionTimeouts(10_000, 60_000, ioTimeoutMillis),
+                    ListenerSecurity.NONE,
+                    () -> List.of(gateway.newHandler()));
             channel.serve(server.services);
         }
 
@@ -81,7 +82,7 @@ final class LongResponsesTest {
             server.node.streamedRange = new LazyValues(400, 200_000);
             try (var _ = fixture.sendRangeWithoutReading()) {
                 await("two chunks count", timeout, () -> server.unsentBytes() > 400_000);
-                server.addUnsentBytes(ClientMemory.UNSENT_BYTES);
+                server.addUnsentBytes(2 * ClientMemory.UNSENT_BYTES);
                 var waitingValues = new LazyValues(400, 200_000);
                 server.node.streamedRange = waitingValues;
                 try (var _ = fixture.sendRangeWithoutReading()) {
@@ -92,7 +93,7 @@ final class LongResponsesTest {
             await(
                     "all is returned",
                     timeout,
-                    () -> server.unsentBytes() == ClientMemory.UNSENT_BYTES && !server.hasWaitingResponses());
+                    () -> server.unsentBytes() == 2 * ClientMemory.UNSENT_BYTES && !server.hasWaitingResponses());
         }
     }
 
@@ -135,37 +136,25 @@ final class LongResponsesTest {
     }
 
     @Test
-    void largeChunksWaitForMemoryAndReturnIt() throws Exception {
+    void eachChunkWaitsForItsTurnAndHoldsNothingMeanwhile() throws Exception {
         try (var fixture = new GatewayServer(60_000);
-                var account = fixture.chunkBudget.open();
                 var caller = Executors.newSingleThreadExecutor()) {
+            var server = fixture.server;
+            var timeout = Duration.ofSeconds(30);
             var values = new LazyValues(30, 400_000);
-            fixture.server.node.streamedRange = values;
-            var blockingReservation = account.reserve(() -> {});
-            assertThat(blockingReservation.pin() && blockingReservation.growTo(5 << 20))
-                    .isTrue();
-
-            var response = caller.submit(() -> fixture.post("/v3beta/kv/range", ALL_KEYS_REQUEST));
-            try {
-                await("the response waits", Duration.ofSeconds(30), () -> hasWaiter(fixture.chunkBudget));
-                assertThat(values.producedBytes.get()).isZero();
-            } finally {
-                blockingReservation.release();
+            values.callbackExecutor = CompletableFuture.delayedExecutor(30, TimeUnit.MILLISECONDS);
+            server.node.streamedRange = values;
+            long fullBytes = 2 * ClientMemory.UNSENT_BYTES;
+            try (var socket = fixture.sendRangeWithoutReading()) {
+                await("it has begun", timeout, () -> values.producedBytes.get() > 0);
+                server.addUnsentBytes(fullBytes);
+                var response = caller.submit(
+                        () -> new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII));
+                await("it waits", timeout, () -> server.hasWaitingResponses() && server.unsentBytes() == fullBytes);
+                server.addUnsentBytes(-fullBytes);
+                assertThat(KEY.matcher(response.get(30, TimeUnit.SECONDS)).results())
+                        .hasSize(30);
             }
-
-            var json = JsonParser.parseString(response.get(30, TimeUnit.SECONDS));
-            assertThat(json.getAsJsonObject().getAsJsonArray("kvs")).hasSize(30);
-            await("the memory is returned", Duration.ofSeconds(30), () -> fixture.chunkBudget.usedBytes() == 0);
-        }
-    }
-
-    /// A reservation that fits is not admitted while another one waits.
-    private static boolean hasWaiter(MemoryBudget budget) {
-        try (var account = budget.open()) {
-            var probe = account.reserve(() -> {});
-            boolean admitted = probe.admit(20 << 10);
-            probe.release();
-            return !admitted;
         }
     }
 

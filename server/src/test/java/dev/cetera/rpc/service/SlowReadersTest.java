@@ -7,10 +7,8 @@ import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
-import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.SnapshotRequest;
 import dev.cetera.api.etcdserverpb.SnapshotResponse;
-import dev.cetera.http.LazyValues;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.FakeNode;
 import dev.cetera.rpc.ChunkedResponseSink;
@@ -31,50 +29,14 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the memory and snapshots that a member holds for clients that do not read.
 final class SlowReadersTest {
-    private static final RpcLimits SHORT_TIMEOUT_LIMITS =
-            new RpcLimits(128, 1 << 20, 50, RpcLimits.DEFAULT_MAX_UNREAD_BYTES);
-
-    @Test
-    void unreadRangeStreamTimesOutAndIsClosed() throws Exception {
-        try (var node = new FakeNode()) {
-            var values = new LazyValues(9_000, 1_000);
-            node.streamedRange = values;
-            var zeroKey = ByteString.copyFrom(new byte[1]);
-            var request = RangeRequest.newBuilder().setKey(zeroKey).setRangeEnd(zeroKey);
-            var call = new FakeCall<RangeStream.Chunk>();
-            call.startWithRequest(
-                            new RangeStream(
-                                    node,
-                                    SHORT_TIMEOUT_LIMITS,
-                                    new KvService(node, SHORT_TIMEOUT_LIMITS, RequestInterceptor.NONE),
-                                    RequestInterceptor.NONE),
-                            request.build())
-                    .onHalfClose();
-            assertThat(call.awaitStatusCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-            assertThat(values.closed).isDone();
-        }
-    }
-
-    @Test
-    void unreadSnapshotTimesOutAndIsClosed() throws Exception {
-        try (var node = new FakeNode()) {
-            var durations = new Metrics(Metrics.Detail.BASIC).disk.backendSnapshot;
-            var stream = new SnapshotStream(
-                    node, durations, Runnable::run, SHORT_TIMEOUT_LIMITS.readTimeoutMillis(), RequestInterceptor.NONE);
-            var call = new FakeCall<SnapshotResponse>();
-            call.startWithRequest(stream, SnapshotRequest.getDefaultInstance()).onHalfClose();
-            assertThat(call.awaitStatusCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-            assertThat(node.openSnapshots).isEmpty();
-        }
-    }
+    private static final RpcLimits LIMITS = new RpcLimits(128, 1 << 20);
 
     @Test
     void snapshotIsClosedAfterAReadError() throws Exception {
         try (var node = new FakeNode()) {
             node.snapshotReadError = new InternalError("a fault occurred in an unsafe memory access operation");
             var durations = new Metrics(Metrics.Detail.BASIC).disk.backendSnapshot;
-            var stream = new SnapshotStream(
-                    node, durations, Runnable::run, SHORT_TIMEOUT_LIMITS.readTimeoutMillis(), RequestInterceptor.NONE);
+            var stream = new SnapshotStream(node, durations, Runnable::run, RequestInterceptor.NONE);
             var call = new FakeCall<SnapshotResponse>();
             call.ready = true;
             call.startWithRequest(stream, SnapshotRequest.getDefaultInstance()).onHalfClose();
@@ -88,7 +50,7 @@ final class SlowReadersTest {
         var call = new FakeCall<LeaseKeepAliveResponse>();
         ServerCall.Listener<InputStream> listener;
         try (var node = new FakeNode()) {
-            var stream = new KeepAliveStream(node, SHORT_TIMEOUT_LIMITS.maxMessageBytes(), RequestInterceptor.NONE);
+            var stream = new KeepAliveStream(node, LIMITS.maxMessageBytes(), RequestInterceptor.NONE);
             listener = call.startWithRequest(
                     stream, LeaseKeepAliveRequest.newBuilder().setID(7).build());
         }

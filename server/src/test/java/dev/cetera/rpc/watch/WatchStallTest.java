@@ -60,37 +60,25 @@ class WatchStallTest {
 
     /// The value exceeds the client's flow-control window.
     @Test
-    void clientStalledInALargeValueIsResetAndCanWatchAgain() throws Exception {
+    void pausedClientKeepsItsWatchWhileNoOtherNeedsItsMemory() throws Exception {
         try (var server = WatchTestServer.startWithShortReadTimeout()) {
-            var stalledClient = server.openWithoutReading();
-            stalledClient.create(watchAllKeys());
-            stalledClient.requestOne();
-            stalledClient.next();
-            server.put("k", "v".repeat(20 << 20));
-            await(
-                    "its stream is closed",
-                    Duration.ofSeconds(20),
-                    () -> counters(server).streams() == 0);
-            stalledClient.requestOne();
-            assertThat(stalledClient.awaitStatus().getCode()).isEqualTo(Status.Code.INTERNAL);
-            await(
-                    "what is held for it is let go",
-                    Duration.ofSeconds(20),
-                    () -> server.loop.dispatcher().inFlightBytes() == 0);
-
-            var newClient = server.open();
-            newClient.create(watchAllKeys().setStartRevision(2));
-            newClient.next();
-            assertEvents(newClient, 2, 1);
+            var client = server.openWithoutReading();
+            client.create(watchAllKeys());
+            client.requestOne();
+            client.next();
+            server.put("k", "v".repeat(3 << 20));
+            Thread.sleep(1_000); // five timeouts
+            client.resumeReading();
+            assertEvents(client, 2, 1);
         }
     }
 
     /// The value fits the flow-control window, but the client stops reading its socket, like a paused process.
     @Test
-    void stalledSocketIsClosedAndItsUnsentEventsReleased() throws Exception {
+    void stalledSocketIsClosedWhenEventsFillTheirBudget() throws Exception {
         var resume = new CountDownLatch(1);
         var loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
-        try (var server = WatchTestServer.startWithShortReadTimeout()) {
+        try (var server = WatchTestServer.start()) {
             var channel = NettyChannelBuilder.forAddress(server.server.address())
                     .usePlaintext()
                     .eventLoopGroup(loop)
@@ -102,9 +90,12 @@ class WatchStallTest {
             pausedClient.next();
             var pausedLoopTask = loop.submit(() -> resume.await(60, TimeUnit.SECONDS));
             server.put("k", "v".repeat(40 << 20));
+            var memory = server.loop.dispatcher().memory();
+            await("the event is sent", Duration.ofSeconds(20), () -> memory.eventBytes() > 20 << 20);
+            memory.retain(this, memory.eventLimitBytes());
             await(
-                    "what is held for it is let go",
-                    Duration.ofSeconds(20),
+                    "its events are released",
+                    Duration.ofSeconds(40),
                     () -> counters(server).streams() == 0
                             && server.loop.dispatcher().inFlightBytes() == 0);
             resume.countDown();

@@ -72,7 +72,7 @@ final class WatchTestServer implements AutoCloseable, WatchContext {
                         new WatchDispatcher.Environment(time, environment.historyExecutor(), environment.wake())),
                 fatalError::set);
         loop.start();
-        var rpcLimits = new RpcLimits(128, 1_500_000, timeouts.readMillis(), RpcLimits.DEFAULT_MAX_UNREAD_BYTES);
+        var rpcLimits = new RpcLimits(128, 1_500_000, RpcLimits.DEFAULT_MAX_UNREAD_BYTES);
         server = new TestServer(
                 timeouts,
                 List.of(new WatchService(loop.dispatcher(), rpcLimits, RequestInterceptor.NONE).definition()));

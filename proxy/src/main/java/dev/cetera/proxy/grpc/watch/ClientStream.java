@@ -302,10 +302,6 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
 
     // Termination
 
-    void tick() {
-        writer.tick();
-    }
-
     void resetIfStalled() {
         writer.resetIfStalled();
     }

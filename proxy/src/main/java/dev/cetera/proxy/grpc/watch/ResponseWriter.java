@@ -23,9 +23,6 @@ final class ResponseWriter {
     /// The heap overhead of one write, excluding its messages.
     private static final int WRITE_OVERHEAD_BYTES = 512;
 
-    /// The coalescer's ticks, of one second, for which a client may read nothing of a spooled batch.
-    private static final int MAX_STALLED_TICKS = 60;
-
     private final WatchCoalescer coalescer;
     private final ServerCall<?, ByteString> call;
     private final DirectConnection connection;
@@ -33,15 +30,12 @@ final class ResponseWriter {
     private final Runnable onReady;
     private final MessageFramer framer = new MessageFramer();
     private final AtomicLong unsentBytes = new AtomicLong();
-    private volatile boolean stalled;
 
     /// The rest of the spooled batch that is being sent, which nothing may interrupt.
     private SpooledBatch.@Nullable PartWriter transfer;
 
     /// The responses that wait for the end of the transfer. No request is read until then, which bounds them.
     private final List<WatchResponse> deferred = new ArrayList<>();
-
-    private int stalledTicks;
 
     /// Must be called from `startCall`.
     ///
@@ -79,6 +73,7 @@ final class ResponseWriter {
             }
             case SpooledBatch spooledBatch -> {
                 transfer = spooledBatch.new PartWriter(watcher.position, watcher.id, maxBytes);
+                connection.setTransferring(streamId, true);
                 continueTransfer();
             }
         }
@@ -93,7 +88,6 @@ final class ResponseWriter {
         if (transfer == null || unsentBytes.get() >= WINDOW_BYTES) {
             return;
         }
-        stalledTicks = 0;
         transfer.writeNext(framer);
         flush(); // a part must end its batch
         if (!transfer.hasNext()) {
@@ -107,15 +101,9 @@ final class ResponseWriter {
     /// Releases the batch of the current transfer, if there is one.
     void endTransfer() {
         if (transfer != null) {
+            connection.setTransferring(streamId, false);
             transfer.close();
             transfer = null;
-        }
-    }
-
-    /// Resets the stream if its client has stalled in a transfer, which holds a file.
-    void tick() {
-        if (transfer != null && unsentBytes.get() >= WINDOW_BYTES && ++stalledTicks == MAX_STALLED_TICKS) {
-            connection.abort(streamId);
         }
     }
 
@@ -137,7 +125,6 @@ final class ResponseWriter {
     }
 
     private void onSent(long bytes) {
-        stalled = false;
         if (decrementCrossesLimit(unsentBytes, bytes, WINDOW_BYTES)) {
             coalescer.thread.execute(onReady);
         }
@@ -151,13 +138,11 @@ final class ResponseWriter {
         return previous >= limit && previous - decrease < limit;
     }
 
-    /// Resets the stream if it has unsent responses and has sent none since the previous call. The client then
-    /// resumes its watches.
+    /// Resets the stream if its client has stalled. The client then resumes its watches.
     void resetIfStalled() {
-        if (stalled) {
+        if (unsentBytes.get() > 0 && connection.isStalled(streamId)) {
             connection.abort(streamId);
         }
-        stalled = unsentBytes.get() > 0;
     }
 
     void close(Status status) {

@@ -296,7 +296,6 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
 
     private void tick() {
         sharedWatches.values().forEach(watches -> watches.forEach(SharedWatch::tick));
-        streams.forEach(ClientStream::tick);
         if (unsentBytes.get() >= limits.budgetBytes()) {
             List.copyOf(streams).forEach(ClientStream::resetIfStalled);
         }
