@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /// as commands for the [WatchDispatcher]. All operations on the call run on the dispatcher's thread, so they keep the
 /// hub's order.
 ///
-/// A half-close by the client is ignored: events flow until the call is cancelled.
+/// Events flow after a half-close by the client, until the call is cancelled.
 final class WatchCall extends ServerCall.Listener<InputStream> implements WatchSink {
     private static final String EMPTY_RANGE = "mvcc: watcher range is empty";
     private static final String TOO_MANY_WATCHERS =
@@ -85,6 +85,10 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     private boolean flushScheduled;
     private boolean hasHadWatch;
     private boolean isStaying;
+    private boolean halfClosed;
+
+    /// Whether a request has arrived and has not had its response. Set on the event loop.
+    private volatile boolean hasRequest;
 
     /// Also read by the thread that resolves a token.
     private volatile boolean ended;
@@ -120,6 +124,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
 
     @Override
     public void onMessage(InputStream message) {
+        hasRequest = true;
         WatchRequest request;
         try {
             request = RequestParser.parse(message, WatchRequest.parser(), limits.maxMessageBytes());
@@ -213,6 +218,14 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
         submit((hub, openStream) -> {
             sender.flush();
             hub.onWritable(openStream);
+        });
+    }
+
+    @Override
+    public void onHalfClose() {
+        dispatcher.execute(_ -> {
+            halfClosed = true;
+            flush();
         });
     }
 
@@ -396,10 +409,17 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     void flush() {
         flushScheduled = false;
         sender.flush();
+        if (halfClosed && !hasRequest && stream != null && stream.watcherBytes() == 0) {
+            dispatcher.onAbandoned(this);
+        }
     }
 
     @Override
     public void requestNext() {
+        hasRequest = false;
         call.request(1);
+        if (halfClosed) {
+            dispatcher.flushLater(this);
+        }
     }
 }

@@ -12,11 +12,13 @@ import dev.cetera.watch.WatchCounters;
 import dev.cetera.watch.WatchHub;
 import dev.cetera.watch.WatchLimits;
 import dev.cetera.watch.WatchStream;
+import io.grpc.Status;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Queue;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -66,6 +68,12 @@ public final class WatchDispatcher {
     /// The number of consecutive leaderless checks after which calls that require a leader end, as in etcd.
     private static final int MAX_CHECKS_WITHOUT_LEADER = 3;
 
+    /// The number of abandoned calls that stay open, as they do in etcd. jetcd leaves one for each watch that it
+    /// closes.
+    static final int MAX_ABANDONED_CALLS = 256;
+
+    private static final Status ABANDONED = Status.CANCELLED.withDescription("the client has closed the watch stream");
+
     private final EventRing ring;
     private final WatchContext context;
     private final long electionTimeoutNanos;
@@ -95,6 +103,9 @@ public final class WatchDispatcher {
     private final List<WatchCall> callsToFlush = new ArrayList<>();
     /// Calls that were sent nothing because unread events filled their budget.
     private final Set<WatchCall> throttledCalls = new LinkedHashSet<>();
+
+    /// Calls that their clients have half-closed, and that have no watcher. The oldest is first.
+    private final SequencedSet<WatchCall> abandonedCalls = new LinkedHashSet<>();
 
     private int pagesInFlight;
     private long nextTickNanos;
@@ -212,6 +223,11 @@ public final class WatchDispatcher {
     void unregister(WatchCall call) {
         calls.remove(call);
         throttledCalls.remove(call);
+        abandonedCalls.remove(call);
+    }
+
+    void onAbandoned(WatchCall call) {
+        abandonedCalls.add(call);
     }
 
     /// Notifies the call that it is ready once unread events fit their budget again.
@@ -261,6 +277,9 @@ public final class WatchDispatcher {
         }
         callsToFlush.forEach(WatchCall::flush);
         callsToFlush.clear();
+        while (abandonedCalls.size() > MAX_ABANDONED_CALLS) {
+            abandonedCalls.removeFirst().end(hub, ABANDONED);
+        }
         return didWork;
     }
 

@@ -13,6 +13,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -226,5 +227,26 @@ class WatchStallTest {
             }
         }
         assertThat(revision).isEqualTo(fromRevision + count);
+    }
+
+    @Test
+    void oldestAbandonedStreamEndsAndAHalfClosedWatchGoesOn() throws Exception {
+        try (var server = WatchTestServer.start()) {
+            var watching = server.open();
+            watching.create(watchAllKeys());
+            watching.halfClose();
+            watching.next();
+            var abandoned = new ArrayList<WatchTestClient>();
+            for (int i = 0; i <= WatchDispatcher.MAX_ABANDONED_CALLS; i++) {
+                var client = server.open();
+                client.create(watchAllKeys());
+                client.cancel(client.next().getWatchId());
+                client.halfClose();
+                assertThat(client.next().getCanceled()).isTrue();
+                abandoned.add(client);
+            }
+            assertThat(abandoned.getFirst().awaitStatus().getCode()).isEqualTo(Status.Code.CANCELLED);
+            assertEvents(watching, server.put("k", "v"), 1);
+        }
     }
 }
