@@ -162,7 +162,7 @@ class ReaderMixTest {
                 run.add(
                         Behavior.values()[behaviors[random.nextInt(4)]],
                         random.nextLong(300_000, 4_000_000),
-                        random.nextInt(20) * TICK_MILLIS,
+                        random.nextInt(20) * (long) TICK_MILLIS,
                         random);
             }
             run.runUntil(2_000);
