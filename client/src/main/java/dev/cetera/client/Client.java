@@ -64,7 +64,7 @@ public final class Client implements AutoCloseable {
         this.listenerExecutor = config.executor().orElse(Runnable::run);
         this.keepAlives = new KeepAliveManager(streamInvoker, listenerExecutor);
         this.lease = new Lease(calls, keepAlives);
-        this.watch = new Watch(streamInvoker, listenerExecutor);
+        this.watch = new Watch(calls, listenerExecutor);
     }
 
     /// Connects to `endpoints` with default settings: no TLS configuration and no credentials.

@@ -3,13 +3,17 @@ package dev.cetera.client;
 import dev.cetera.api.Refusal;
 
 /// A watch needs a revision that has been compacted.
-public final class CompactedException extends RefusedException {
+public sealed class CompactedException extends RefusedException permits HistoryChangedException {
     private static final long serialVersionUID = 1;
     private final long compactRevision;
     private final transient Header header;
 
     CompactedException(long compactRevision, Header header) {
-        super(Refusal.COMPACTED);
+        this(Refusal.COMPACTED.text(), compactRevision, header);
+    }
+
+    CompactedException(String text, long compactRevision, Header header) {
+        super(Code.OUT_OF_RANGE, text);
         this.compactRevision = compactRevision;
         this.header = header;
     }

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -19,13 +20,16 @@ import org.jspecify.annotations.Nullable;
 
 /// A local cache of a key range, listed once and then kept current by a watch. Reads send no request and may be
 /// slightly stale; [#awaitRevision] waits until the view is as recent as a given response. If the history that the
-/// watch needs is compacted, the range is listed again and listeners receive the differences. Thread-safe: guarded by
-/// its lock.
+/// watch needs is compacted or [replaced][HistoryChangedException], the range is listed again and listeners receive the
+/// differences. Thread-safe: guarded by its lock.
 ///
 /// Updates run on the client's own threads, so application threads may block waiting for a revision.
 public final class KeyView implements AutoCloseable {
     private static final int PAGE_SIZE = 1000;
     private static final Duration RELIST_DELAY = Duration.ofMillis(200);
+
+    /// A view above one page is compared with the store only after an interruption that is long enough for a restore.
+    private static final Duration MIN_RESTORE_TIME = Duration.ofSeconds(1);
 
     private final KV kv;
     private final Watch watch;
@@ -44,6 +48,14 @@ public final class KeyView implements AutoCloseable {
     @GuardedBy("lock")
     private @Nullable Watching watcher;
 
+    /// The listener of `watcher`; null while the range is being listed.
+    @GuardedBy("lock")
+    private @Nullable ChangeListener changeListener;
+
+    /// Whether the content may be from a history that the store no longer has.
+    @GuardedBy("lock")
+    private boolean inDoubt;
+
     @GuardedBy("lock")
     private boolean closed;
 
@@ -57,7 +69,7 @@ public final class KeyView implements AutoCloseable {
     static KeyView open(KV kv, Watch watch, KeyRange keys) {
         var view = new KeyView(kv, watch, keys);
         try {
-            view.applyListing(CallInvoker.await(view.list()));
+            view.applyListing(CallInvoker.await(view.list(0)));
         } catch (RuntimeException e) {
             view.close();
             throw e;
@@ -105,14 +117,29 @@ public final class KeyView implements AutoCloseable {
         }
     }
 
+    /// Returns whether the view follows the store. It does not while its watch reconnects, while it is compared with
+    /// the store or listed again, and after it has ended.
+    public boolean isCurrent() {
+        lock.lock();
+        try {
+            return !closed
+                    && !inDoubt
+                    && changeListener != null
+                    && watcher instanceof Watcher active
+                    && active.isConnected();
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /// Blocks until the view has seen a change in its range, or a progress notification, at the given revision or
     /// later. Pass the revision of a change that is known to be in the range. Returns false if the timeout expires
-    /// first.
+    /// first. It also waits while the view is compared with the store after a reconnection.
     public boolean awaitRevision(long minRevision, Duration timeout) {
         long remainingNanos = timeout.toNanos();
         lock.lock();
         try {
-            while (revision < minRevision) {
+            while (revision < minRevision || inDoubt) {
                 if (remainingNanos <= 0 || closed) {
                     return false;
                 }
@@ -156,11 +183,16 @@ public final class KeyView implements AutoCloseable {
     /// The keys listed so far.
     ///
     /// @param revision the revision of all the content; 0 before the first page
-    private record Listing(NavigableMap<Key, KeyValue> content, long revision) {}
+    private record Listing(NavigableMap<Key, KeyValue> content, long revision, long clusterId) {
+        Listing(NavigableMap<Key, KeyValue> content, long revision) {
+            this(content, revision, 0);
+        }
+    }
 
-    private CompletableFuture<Listing> list() {
+    /// @param atRevision 0 for the latest, which is also listed if the store lacks the given one
+    private CompletableFuture<Listing> list(long atRevision) {
         var result = new ChainedFuture<Listing>();
-        list(keys, new Listing(new TreeMap<>(), 0), result);
+        list(keys, new Listing(new TreeMap<>(), atRevision), result);
         return result;
     }
 
@@ -177,7 +209,9 @@ public final class KeyView implements AutoCloseable {
                     var kvs = partial.content;
                     page.kvs().forEach(pair -> kvs.put(pair.key(), pair));
                     var listing = new Listing(
-                            kvs, partial.revision == 0 ? page.header().revision() : partial.revision);
+                            kvs,
+                            partial.revision == 0 ? page.header().revision() : partial.revision,
+                            partial.clusterId == 0 ? page.header().clusterId() : partial.clusterId);
                     if (page.more() && !page.kvs().isEmpty()) {
                         list(new KeyRange(kvs.lastKey().next(), keys.end()), listing, result);
                     } else {
@@ -185,9 +219,9 @@ public final class KeyView implements AutoCloseable {
                     }
                 },
                 failure -> {
-                    if (failure instanceof RefusedException cause && cause.is(Refusal.COMPACTED)) {
-                        // The first page's revision was compacted before the last page was read, so the listing
-                        // restarts.
+                    if (failure instanceof RefusedException cause
+                            && (cause.is(Refusal.COMPACTED) || cause.is(Refusal.FUTURE_REVISION))) {
+                        // A compaction or a restore has removed the revision, so the listing restarts.
                         list(keys, new Listing(new TreeMap<>(), 0), result);
                     } else {
                         result.fail(failure);
@@ -202,6 +236,7 @@ public final class KeyView implements AutoCloseable {
             differences = diff(content, listing.content, listing.revision);
             content = listing.content;
             revision = listing.revision;
+            inDoubt = false;
             revisionChanged.signalAll();
         } finally {
             lock.unlock();
@@ -215,7 +250,8 @@ public final class KeyView implements AutoCloseable {
                         .withStartRevision(listing.revision + 1)
                         .withProgress()
                         .requiringLeader();
-                watcher = watch.listen(keys, option, new ChangeListener(), Runnable::run);
+                changeListener = new ChangeListener(listing.clusterId);
+                watcher = watch.listen(keys, option, changeListener, Runnable::run);
             }
         } finally {
             lock.unlock();
@@ -224,7 +260,7 @@ public final class KeyView implements AutoCloseable {
 
     /// Lists the range again after a compaction. Retries until it succeeds, is rejected, or the view is closed.
     private void relist() {
-        var listing = list();
+        var listing = list(0);
         var unused = listing.whenComplete(
                 (ignored, failure) -> SerialExecutor.runLoggingErrors(() -> handleRelisting(listing)));
     }
@@ -242,6 +278,16 @@ public final class KeyView implements AutoCloseable {
             } else {
                 terminate(e);
             }
+        }
+    }
+
+    private void setInDoubt(boolean newInDoubt) {
+        lock.lock();
+        try {
+            inDoubt = newInDoubt;
+            revisionChanged.signalAll();
+        } finally {
+            lock.unlock();
         }
     }
 
@@ -284,11 +330,105 @@ public final class KeyView implements AutoCloseable {
         }
     }
 
-    private final class ChangeListener implements WatchListener {
+    /// Follows one watch. A restored cluster can have the same ID and revisions, so after a reconnection the listener
+    /// compares the content with that of the store.
+    private final class ChangeListener implements WatchListener, Watcher.ConnectListener {
+        private final long clusterId;
+
+        // Guarded by the view's lock
+        private boolean isComparing;
+        private boolean mustCompareAgain;
+
+        ChangeListener(long clusterId) {
+            this.clusterId = clusterId;
+        }
+
         @Override
-        public void onBatch(WatchBatch batch) {
+        public void onConnected(Header header, long gapNanos, boolean resumed) {
+            whileCurrent(() -> {
+                boolean differs =
+                        header.clusterId() != 0 && (header.clusterId() != clusterId || header.revision() < revision());
+                if (differs || gapNanos >= MIN_RESTORE_TIME.toNanos() || (resumed && size() <= PAGE_SIZE)) {
+                    mustCompareAgain = isComparing;
+                    if (!isComparing) {
+                        isComparing = true;
+                        setInDoubt(true);
+                        watch.schedule(this::compare, Duration.ZERO);
+                    }
+                }
+            });
+        }
+
+        private void compare() {
+            whileCurrent(() -> {
+                mustCompareAgain = false;
+                var expected = all();
+                long atRevision = revision();
+                watch.schedule(
+                        () -> {
+                            var unused = list(atRevision)
+                                    .whenComplete((listing, failure) -> onCompared(
+                                            failure == null
+                                                    && expected.equals(List.copyOf(listing.content.values()))
+                                                    && listing.revision >= atRevision,
+                                            failure));
+                        },
+                        Duration.ZERO);
+            });
+        }
+
+        private void onCompared(boolean isEqual, @Nullable Throwable failure) {
+            if (failure instanceof EtcdException cause && cause.mayPass()) {
+                watch.schedule(this::compare, RELIST_DELAY);
+            } else if (!isEqual) {
+                restart(true);
+            } else {
+                whileCurrent(() -> {
+                    isComparing = mustCompareAgain;
+                    setInDoubt(isComparing);
+                    if (isComparing) {
+                        compare();
+                    }
+                });
+            }
+        }
+
+        /// Replaces this listener's watch by a new listing, once.
+        private void restart(boolean isContentWrong) {
             lock.lock();
             try {
+                if (!equals(changeListener)) {
+                    return;
+                }
+                changeListener = null;
+                inDoubt |= isContentWrong;
+                Objects.requireNonNull(watcher).close();
+            } finally {
+                lock.unlock();
+            }
+            synchronized (this) {
+                relist(); // after the batch that is being delivered
+            }
+        }
+
+        private void whileCurrent(Runnable action) {
+            lock.lock();
+            try {
+                if (equals(changeListener) && !closed) {
+                    action.run();
+                }
+            } finally {
+                lock.unlock();
+            }
+        }
+
+        @Override
+        public synchronized void onBatch(WatchBatch batch) {
+            lock.lock();
+            try {
+                if (!equals(changeListener)) {
+                    return;
+                }
                 for (var event : batch.events()) {
                     if (event.isPut()) {
                         content.put(event.key(), event.kv());
@@ -310,7 +450,7 @@ public final class KeyView implements AutoCloseable {
         @Override
         public void onEnd(EtcdException cause) {
             if (cause instanceof CompactedException) {
-                relist();
+                restart(cause instanceof HistoryChangedException);
             } else {
                 terminate(cause);
             }

@@ -29,7 +29,7 @@ public final class Stubs {
 
     /// Creates a Watch service over the stub's channel.
     public static Watch watch(WatchGrpc.WatchStub stub, Client client) {
-        return new Watch(newInvoker(stub, client).withoutTimeout(), client.listenerExecutor());
+        return new Watch(newInvoker(stub, client), client.listenerExecutor());
     }
 
     /// Creates a Cluster service over the stub's channel.

@@ -4,14 +4,16 @@ import java.time.Duration;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
+import org.jspecify.annotations.Nullable;
 
 /// The Watch service. Events are consumed through a callback, a publisher, an iterator or a [KeyView].
 ///
 /// A watch resumes after member and connection failures, without missing or duplicating events. It ends when it is
-/// closed, when the history that it needs is compacted, or when a member rejects it. The watches of one client share a
-/// stream.
+/// closed, when the history that it needs is compacted or [replaced][HistoryChangedException], or when a member rejects
+/// it. The watches of one client share a stream.
 public final class Watch {
     private final CallInvoker calls;
+    private final @Nullable Duration openTimeout;
     private final Executor listenerExecutor;
     private final ConcurrentHashMap<WatchOption.Leader, WatchMultiplexer> multiplexers = new ConcurrentHashMap<>();
     private volatile boolean closed;
@@ -20,7 +22,8 @@ public final class Watch {
     ///
     /// @param listenerExecutor runs the listeners' callbacks
     Watch(CallInvoker calls, Executor listenerExecutor) {
-        this.calls = calls;
+        this.calls = calls.withoutTimeout();
+        this.openTimeout = calls.settings().timeout();
         this.listenerExecutor = listenerExecutor;
     }
 
@@ -35,6 +38,9 @@ public final class Watch {
     public Watching listen(KeyRange keys, WatchOption option, WatchListener listener, Executor executor) {
         var dispatcher = new WatchListenerDispatcher(newSerialExecutor(executor), listener);
         var watcher = new Watcher(multiplexer(option), keys, option, dispatcher);
+        if (listener instanceof Watcher.ConnectListener connectListener) {
+            watcher.setConnectListener(connectListener);
+        }
         dispatcher.start(watcher);
         return watcher;
     }
@@ -42,16 +48,28 @@ public final class Watch {
     /// Starts a watch and returns an iterator over its batches. Blocks until a member has created the watch, so that
     /// every later write is seen.
     ///
-    /// @throws EtcdException if the watch is rejected
+    /// @throws EtcdException if the watch is rejected, or is not created within the client's timeout
     public WatchIterator open(KeyRange keys, WatchOption option) {
         var iterator = begin(keys, option);
+        var created = iterator.watcher().created();
+        var timer = openTimeout == null
+                ? null
+                : calls.transport()
+                        .schedule(
+                                () -> created.completeExceptionally(
+                                        EtcdException.from(calls.transport().deadlineFailure(null, false))),
+                                openTimeout.toNanos());
         try {
-            CallInvoker.await(iterator.watcher().created());
+            CallInvoker.await(created);
         } catch (CompactedException e) {
             return iterator; // the iterator throws the exception on first use
         } catch (EtcdException e) {
             iterator.close();
             throw e;
+        } finally {
+            if (timer != null) {
+                timer.cancel(false);
+            }
         }
         return iterator;
     }

@@ -44,6 +44,7 @@ final class WatchMultiplexer {
 
     private final CallInvoker calls;
     private final SerialExecutor serial;
+    private final HistoryCheck history;
 
     private final Set<Watcher> watchers = new LinkedHashSet<>();
     private final Map<Long, Watcher> watchersById = new HashMap<>();
@@ -52,6 +53,7 @@ final class WatchMultiplexer {
     private @Nullable StreamCall<WatchRequest, WatchResponse> stream;
     private @Nullable StreamCall<?, ?> failedStream;
     private boolean isStreamOpen;
+    private boolean hasStreamResponded;
     /// A progress request waits until all watches are created, so that its response reaches them too.
     private boolean progressRequested;
 
@@ -62,6 +64,7 @@ final class WatchMultiplexer {
     WatchMultiplexer(CallInvoker calls) {
         this.calls = calls;
         this.serial = new SerialExecutor(calls.transport().executor());
+        this.history = new HistoryCheck(calls, serial);
     }
 
     void add(Watcher watcher) {
@@ -183,13 +186,19 @@ final class WatchMultiplexer {
 
     private void message(WatchResponse response) {
         backoffNanos = INITIAL_BACKOFF_NANOS;
+        var header = Protos.header(response.getHeader());
+        if (!hasStreamResponded) {
+            verifyHistory(header);
+            hasStreamResponded = true;
+        }
+        history.record(header);
         if (response.getCreated()) {
             handleCreated(response);
             return;
         }
         if (response.getWatchId() == BROADCAST_WATCH_ID && !response.getCanceled()) {
             for (var progressWatcher : List.copyOf(watchersById.values())) {
-                if (progressWatcher.onRequestedProgress(Protos.header(response.getHeader()))) {
+                if (progressWatcher.onRequestedProgress(header)) {
                     pause(progressWatcher);
                 }
             }
@@ -205,12 +214,14 @@ final class WatchMultiplexer {
             handleCanceled(watcher, response);
             return;
         }
-        var header = Protos.header(response.getHeader());
         boolean isQueueFull;
         if (response.getEventsCount() > 0 || response.getFragment()) {
             var events = response.getEventsList().stream()
                     .map(WatchMultiplexer::toWatchEvent)
                     .toList();
+            if (!response.getFragment() && watcher.seesAllEvents()) {
+                history.record(events.get(events.size() - 1));
+            }
             isQueueFull = watcher.receive(header, events, response.getSerializedSize(), response.getFragment());
         } else {
             isQueueFull = watcher.onProgress(header);
@@ -218,6 +229,24 @@ final class WatchMultiplexer {
         if (isQueueFull) {
             pause(watcher);
         }
+    }
+
+    /// Ends the watches of earlier streams if their revisions mean nothing at this one.
+    private void verifyHistory(Header header) {
+        var resumed = watchers.stream().filter(Watcher::hasBeenCreated).toList();
+        if (resumed.isEmpty()) {
+            history.clear();
+            return;
+        }
+        history.verify(header, resumed.get(0).firstKey(), cause -> {
+            for (var watcher : resumed) {
+                if (watchers.contains(watcher)) {
+                    pendingCreates.remove(watcher);
+                    cancelWatch(watcher);
+                    terminate(watcher, cause);
+                }
+            }
+        });
     }
 
     /// Cancels a watch on the member until its consumer has caught up.
@@ -298,6 +327,7 @@ final class WatchMultiplexer {
         }
         stream = null;
         isStreamOpen = false;
+        hasStreamResponded = false;
         failedStream = closedStream;
         watcherBeingCreated = null;
         watchersById.clear();
@@ -307,7 +337,7 @@ final class WatchMultiplexer {
             return;
         }
         for (var watcher : watchers) {
-            watcher.detach();
+            watcher.onStreamClosed();
             if (!watcher.isPaused()) {
                 pendingCreates.add(watcher);
             }

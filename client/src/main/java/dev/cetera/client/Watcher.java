@@ -38,10 +38,25 @@ final class Watcher implements Watching {
     private long nextRevision;
     private long id = -1;
     private boolean wasDenied;
+    private boolean hasBeenCreated;
+
+    /// Since when the watch has been without a stream; null while it has one. Read on any thread.
+    private volatile @Nullable Long disconnectedNanos = System.nanoTime();
+
+    private ConnectListener connectListener = (header, gapNanos, resumed) -> {};
+
     private final List<WatchEvent> fragments = new ArrayList<>();
     private long fragmentBytes;
     /// The number of signals still owed for batches and for the end. A signal can fail for lack of memory.
     private int pendingSignals;
+
+    interface ConnectListener {
+        /// Called on the multiplexer's executor when the watch has been created on a stream, before any event of that.
+        ///
+        /// @param gapNanos for how long the watch has had no stream
+        /// @param resumed whether it has had one before
+        void onConnected(Header header, long gapNanos, boolean resumed);
+    }
 
     private record QueuedBatch(WatchBatch batch, long bytes) {}
 
@@ -54,6 +69,11 @@ final class Watcher implements Watching {
         this.option = option;
         this.signal = signal;
         this.nextRevision = option.startRevision();
+    }
+
+    /// Must precede [#start].
+    void setConnectListener(ConnectListener listener) {
+        connectListener = listener;
     }
 
     void start() {
@@ -71,6 +91,10 @@ final class Watcher implements Watching {
         multiplexer.remove(this);
         var cause = endCause; // a listener may close the watch before `created` has failed with this cause
         created.completeExceptionally(cause == null ? new CanceledException(EtcdException.Fate.NOT_APPLIED) : cause);
+    }
+
+    boolean isConnected() {
+        return disconnectedNanos == null;
     }
 
     boolean isReleased() {
@@ -129,6 +153,11 @@ final class Watcher implements Watching {
             nextRevision = header.revision() + 1;
         }
         wasDenied = false;
+        if (disconnectedNanos != null) {
+            connectListener.onConnected(header, System.nanoTime() - disconnectedNanos, hasBeenCreated);
+            disconnectedNanos = null;
+        }
+        hasBeenCreated = true;
         signal();
         multiplexer.executor().execute(() -> created.complete(header));
     }
@@ -139,6 +168,25 @@ final class Watcher implements Watching {
         boolean isFirstDenial = !wasDenied;
         wasDenied = true;
         return isFirstDenial;
+    }
+
+    boolean hasBeenCreated() {
+        return hasBeenCreated;
+    }
+
+    boolean seesAllEvents() {
+        return option.events() == WatchOption.Events.ALL;
+    }
+
+    Key firstKey() {
+        return keys.key();
+    }
+
+    void onStreamClosed() {
+        detach();
+        if (disconnectedNanos == null) {
+            disconnectedNanos = System.nanoTime();
+        }
     }
 
     /// Resets the state after the watch has ceased to exist on the member.

@@ -272,6 +272,10 @@ final class FakeMember implements AutoCloseable {
     private final class KvService extends KVGrpc.KVImplBase {
         @Override
         public void range(RangeRequest request, StreamObserver<RangeResponse> responseObserver) {
+            if (request.getRevision() > 0) {
+                responseObserver.onError(Refusal.COMPACTED.status().asRuntimeException());
+                return;
+            }
             responseObserver.onNext(RangeResponse.newBuilder()
                     .setHeader(header(7))
                     .setCount(1)

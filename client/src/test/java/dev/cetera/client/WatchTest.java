@@ -688,4 +688,36 @@ class WatchTest {
             thread.interrupt();
         }
     }
+
+    @Test
+    void laggingMemberDoesNotEndAWatch() throws Exception {
+        var batches = client.watch().begin(KEYS, WatchOption.DEFAULTS);
+        for (long revision : List.of(10, 4)) {
+            var stream = nextStream();
+            takeCreateRequest(stream);
+            var created = createdResponse(0, revision).toBuilder();
+            created.getHeaderBuilder().setClusterId(1);
+            stream.send(created.build());
+            if (revision == 10) {
+                batches.watcher().created().get(30, TimeUnit.SECONDS);
+                stream.fail(Status.UNAVAILABLE);
+            }
+        }
+        Await.await("the revision is read", TIMEOUT, () -> member.callCount("Range") == 1);
+        assertThat(batches.poll(Duration.ofMillis(300))).isEmpty();
+    }
+
+    @Test
+    void endThatNoListenerHandlesIsLogged() throws Exception {
+        var logger = java.util.logging.Logger.getLogger("dev.cetera.client");
+        var lines = new CopyOnWriteArrayList<String>();
+        logger.setFilter(line -> !lines.add(line.getMessage()));
+        scope.closing(() -> logger.setFilter(null));
+        client.watch().listen(KEYS, WatchOption.DEFAULTS, batch -> {});
+        nextStream().fail(Refusal.PERMISSION_DENIED.status());
+        Await.await(
+                "the warning",
+                TIMEOUT,
+                () -> lines.toString().contains("gets no more events: etcdserver: permission denied"));
+    }
 }

@@ -1,11 +1,16 @@
 package dev.cetera.client.mirror;
 
+import dev.cetera.api.Refusal;
 import dev.cetera.client.Client;
 import dev.cetera.client.GetOption;
 import dev.cetera.client.GetResponse;
+import dev.cetera.client.Header;
+import dev.cetera.client.HistoryChangedException;
 import dev.cetera.client.KeyRange;
+import dev.cetera.client.RefusedException;
 import dev.cetera.client.WatchIterator;
 import dev.cetera.client.WatchOption;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /// Replicates a key range: call [#base], then [#changes]. Together they deliver everything, without gaps or duplicates.
@@ -15,6 +20,9 @@ public final class Mirror {
     private final Client client;
     private final KeyRange keys;
     private final long revision;
+
+    /// The cluster that has served the earlier reads; 0 before the first.
+    private final AtomicLong clusterId = new AtomicLong();
 
     private Mirror(Client client, KeyRange keys, long revision) {
         this.client = client;
@@ -26,7 +34,9 @@ public final class Mirror {
     public static Mirror of(Client client, KeyRange keys) {
         // Reads the range's first key, which needs no permission beyond the range.
         var response = client.kv().get(KeyRange.of(keys.key()), GetOption.DEFAULTS.withCountOnly());
-        return at(client, keys, response.header().revision());
+        var mirror = at(client, keys, response.header().revision());
+        mirror.requireSameCluster(response.header());
+        return mirror;
     }
 
     /// Creates a mirror at `revision`, for example to resume where an earlier mirror stopped.
@@ -47,6 +57,7 @@ public final class Mirror {
                     .get(
                             remainingKeys,
                             GetOption.DEFAULTS.withRevision(revision).withLimit(PAGE_SIZE));
+            requireSameCluster(page.header());
             pageConsumer.accept(page);
             if (!page.more() || page.kvs().isEmpty()) {
                 return;
@@ -60,6 +71,30 @@ public final class Mirror {
     /// from the cluster.
     public WatchIterator changes() {
         var option = WatchOption.DEFAULTS.withStartRevision(revision + 1).requiringLeader();
+        if (clusterId.get() != 0) {
+            requireSameHistory();
+        }
         return client.watch().open(keys, option);
+    }
+
+    /// Fails as a future revision if a restore has removed the mirror's.
+    private void requireSameHistory() {
+        try {
+            requireSameCluster(client.kv()
+                    .get(
+                            KeyRange.of(keys.key()),
+                            GetOption.DEFAULTS.withCountOnly().withRevision(revision))
+                    .header());
+        } catch (RefusedException e) {
+            if (e instanceof HistoryChangedException || e.is(Refusal.FUTURE_REVISION)) {
+                throw e; // the watch reports or outlasts the other errors
+            }
+        }
+    }
+
+    private void requireSameCluster(Header header) {
+        if (!clusterId.compareAndSet(0, header.clusterId()) && clusterId.get() != header.clusterId()) {
+            throw HistoryChangedException.ofOtherCluster(header);
+        }
     }
 }
