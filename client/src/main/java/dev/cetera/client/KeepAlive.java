@@ -10,6 +10,11 @@ public interface KeepAlive extends AutoCloseable {
     /// Returns whether the lease can still be relied on, according to the local clock.
     boolean isAlive();
 
+    /// Returns whether half of the TTL has passed without a renewal, according to the local clock.
+    default boolean isAtRisk() {
+        return !isAlive();
+    }
+
     /// Returns a future that completes with the cause when the lease is lost, no later than the call of
     /// [LeaseListener#onLost]. It never completes if this handle is closed first.
     CompletableFuture<EtcdException> lost();

@@ -6,87 +6,118 @@ import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cetera.client.call.CallFailure;
 import dev.cetera.client.call.StreamCall;
-import dev.cetera.client.transport.ReadOnlyFuture;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Keeps all leases of one client alive over a single stream. Each lease is renewed after a third of its TTL. A late
-/// response ends the stream, and all leases fail over to another member.
+/// Keeps all leases of one client alive over a single stream. Each lease is renewed after a third of its TTL. When a
+/// response is late, all leases fail over to a new stream. The old one stays open, because its responses still count.
 ///
-/// A lease lives for at least its TTL from the moment its renewal was *sent*, because the member cannot have renewed it
-/// earlier. The client relies on the lease for that long, less a safety margin. `onLost` therefore runs before a member
-/// can expire the lease, unless this process was paused or the application had no thread for the callback.
-///
-/// Confined to its serial executor, except for the [KeptLease] methods that the application calls.
+/// Confined to its serial executor, except for the methods that submit work to it.
 final class KeepAliveManager {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-    private static final long MAX_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long MAX_RESPONSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long FIRST_RENEWAL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long INITIAL_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long MAX_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+    /// Further renewals wait in the client, where an urgent one can pass the others.
+    private static final int MAX_IN_FLIGHT = 2048;
+
+    private static final int MAX_LATE_STREAMS = 8;
+
+    /// Any key shows whether a revision exists. Where it may not be read, only the cluster ID is compared.
+    private static final Key PROBE_KEY = Key.of("health");
+
     private final CallInvoker calls;
     private final Executor listenerExecutor;
     private final SerialExecutor serial;
-    /// The leases in renewal order. Adding a lease again moves it to the end.
-    private final Set<KeptLease> leases = Collections.newSetFromMap(new LinkedHashMap<>(16, 0.75f, true));
-    /// The renewals that await a response on the current stream, oldest first.
-    private final ArrayList<InFlightRenewal> inFlightRenewals = new ArrayList<>();
+    private final HistoryCheck history;
+    private final Set<KeptLease> leases = new LinkedHashSet<>();
 
-    private @Nullable StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream;
-    private @Nullable StreamCall<?, ?> failedStream;
-    /// When the current stream was requested.
-    private long streamRequestedNanos;
+    /// The leases to renew, in the order of urgency at the last tick.
+    private ArrayDeque<KeptLease> due = new ArrayDeque<>();
 
-    private boolean isStreamOpen;
+    private @Nullable RenewalStream stream;
+    private final ArrayDeque<RenewalStream> lateStreams = new ArrayDeque<>();
+    private @Nullable StreamCall<?, ?> failedCall;
+
+    /// Why the last stream has failed; null after a response.
+    private @Nullable EtcdException lastFailure;
+
     /// The periodic [#tick]; null while no lease is held.
     private @Nullable ScheduledFuture<?> tickTask;
 
     private boolean closed;
     private long backoffNanos = INITIAL_BACKOFF_NANOS;
     private long reopenAtNanos = System.nanoTime();
+    private long tickEndNanos = System.nanoTime();
 
-    private record InFlightRenewal(KeptLease lease, long sentNanos) {}
+    private record Renewal(KeptLease lease, long sentNanos) {
+        boolean canExtend() {
+            return lease.isAlive() && sentNanos - lease.startNanos >= 0;
+        }
+    }
 
     /// Creates a manager without a stream.
     ///
-    /// @param listenerExecutor runs the listeners' callbacks, and no work that other leases depend on
+    /// @param listenerExecutor runs the listeners' callbacks by default, and no work that other leases depend on
     KeepAliveManager(CallInvoker calls, Executor listenerExecutor) {
         this.calls = calls.requiringLeader();
         this.listenerExecutor = listenerExecutor;
         this.serial = new SerialExecutor(calls.transport().executor());
+        this.history = new HistoryCheck(calls, serial);
         calls.transport().whenClosed(this::close);
     }
 
-    KeepAlive keepAlive(long id, long requestedNanos, long ttlSeconds, LeaseListener listener) {
-        return register(new KeptLease(id, listener, requestedNanos, TimeUnit.SECONDS.toNanos(ttlSeconds)));
+    Executor listenerExecutor() {
+        return listenerExecutor;
     }
 
-    KeepAlive keepAlive(long id, LeaseListener listener) {
-        var lease = new KeptLease(id, listener, System.nanoTime(), FIRST_RENEWAL_TIMEOUT_NANOS);
-        lease.renewAtNanos = System.nanoTime();
-        return register(lease);
+    KeepAlive keepAlive(Lease.GrantResponse grant, LeaseListener listener, Executor executor) {
+        long ttlNanos = TimeUnit.SECONDS.toNanos(grant.ttl());
+        return register(
+                new KeptLease(
+                        grant.id(),
+                        grant.askedNanos(),
+                        ttlNanos,
+                        listener,
+                        calls.transport().executor(),
+                        executor),
+                grant.header());
+    }
+
+    KeepAlive keepAlive(long id, LeaseListener listener, Executor executor) {
+        var lease = new KeptLease(
+                id,
+                System.nanoTime(),
+                FIRST_RENEWAL_TIMEOUT_NANOS,
+                listener,
+                calls.transport().executor(),
+                executor);
+        lease.renewAtNanos = lease.startNanos;
+        return register(lease, Header.NONE);
     }
 
     void close() {
-        serial.execute(this::markAllLost);
+        serial.execute(() -> {
+            closed = true;
+            tick();
+        });
     }
 
-    private KeepAlive register(KeptLease lease) {
+    private KeepAlive register(KeptLease lease, Header header) {
         serial.execute(() -> {
-            if (closed) {
-                markLost(lease, new ClosedException(EtcdException.Fate.UNKNOWN));
-            } else if (!lease.released) {
-                leases.add(lease);
+            leases.add(lease);
+            if (tickTask == null) {
+                history.record(header);
                 tick();
             }
         });
@@ -95,227 +126,198 @@ final class KeepAliveManager {
 
     // Serial executor only
 
-    private void markAllLost() {
-        closed = true;
-        for (var lease : new ArrayList<>(leases)) {
-            markLost(lease, new ClosedException(EtcdException.Fate.UNKNOWN));
+    /// Skips the ticks that have queued up behind a long one.
+    private void tickIfDue() {
+        if (System.nanoTime() - tickEndNanos >= TICK_NANOS / 2) {
+            tick();
+            tickEndNanos = System.nanoTime();
         }
     }
 
-    /// Expires leases, maintains the stream and sends due renewals. If a tick fails, the next one repeats its work.
+    /// Expires leases, maintains the streams and sends due renewals. If a tick fails, the next one repeats its work.
     private void tick() {
         if (tickTask == null && !leases.isEmpty()) {
-            tickTask = calls.transport().schedulePeriodic(() -> serial.execute(this::tick), TICK_NANOS);
+            tickTask = calls.transport().schedulePeriodic(() -> serial.execute(this::tickIfDue), TICK_NANOS);
         }
         long now = System.nanoTime();
-        for (var lease : new ArrayList<>(leases)) {
-            if (lease.aliveUntilNanos - now <= 0) {
-                markLost(lease, new RefusedException(Refusal.LEASE_NOT_FOUND));
+        boolean isLate = scanLeases(now);
+        // A stream that has not opened may only be waiting for a connection, but replacing it is harmless.
+        if (stream != null
+                && (isLate
+                        || leases.isEmpty()
+                        || (!stream.isOpen && now - stream.requestedNanos > MAX_RESPONSE_TIMEOUT_NANOS))) {
+            lateStreams.add(stream);
+            leave(stream);
+        }
+        for (var late : List.copyOf(lateStreams)) {
+            if (lateStreams.size() > MAX_LATE_STREAMS || late.pending.stream().noneMatch(Renewal::canExtend)) {
+                lateStreams.remove(late);
+                late.call.cancel();
             }
         }
         if (leases.isEmpty()) {
+            history.clear();
             if (tickTask != null) {
                 tickTask.cancel(false);
                 tickTask = null;
             }
-            if (stream != null) {
-                abandonStream(stream);
-            }
-            return;
+        } else if (stream == null && reopenAtNanos - now <= 0) {
+            stream = new RenewalStream();
         }
-        if (stream == null) {
-            if (reopenAtNanos - now <= 0) {
-                streamRequestedNanos = now;
-                stream = calls.redirectable()
-                        .open(LeaseGrpc.getLeaseKeepAliveMethod(), failedStream, new ResponseListener());
-            }
-        } else if (hasTimedOut(now)) {
-            abandonStream(stream);
-        } else if (isStreamOpen) {
-            renewDue(stream, now);
-        }
+        renewDue();
     }
 
-    /// Returns whether a renewal or the opening of the stream has timed out. A stream that has not opened may only
-    /// be waiting for a connection, but replacing it is harmless.
-    private boolean hasTimedOut(long now) {
-        return isStreamOpen
-                ? inFlightRenewals.stream()
-                        .anyMatch(renewal -> now - renewal.sentNanos > renewal.lease.responseTimeoutNanos())
-                : now - streamRequestedNanos > MAX_RESPONSE_TIMEOUT_NANOS;
-    }
-
-    /// Cancels the stream and treats it as closed at once, because its close callback may be lost if memory runs out.
-    private void abandonStream(StreamCall<?, ?> staleStream) {
-        handleClose(staleStream);
-        staleStream.cancel();
-    }
-
-    private void renewDue(StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> currentStream, long now) {
-        for (var lease : leases) {
-            if (!lease.inFlight && lease.renewAtNanos - now <= 0) {
-                inFlightRenewals.add(new InFlightRenewal(lease, System.nanoTime()));
-                lease.inFlight = true;
-                currentStream.send(
-                        LeaseKeepAliveRequest.newBuilder().setID(lease.id).build());
-            }
-        }
-    }
-
-    private void handleResponse(LeaseKeepAliveResponse response) {
-        backoffNanos = INITIAL_BACKOFF_NANOS;
-        failedStream = null;
-        for (Iterator<InFlightRenewal> iterator = inFlightRenewals.iterator(); iterator.hasNext(); ) {
-            var renewal = iterator.next();
-            if (renewal.lease.id == response.getID()) {
+    /// Returns whether a renewal is so late that only enough time remains to try other members.
+    private boolean scanLeases(long now) {
+        boolean isLate = false;
+        var found = new ArrayList<KeptLease>();
+        for (var iterator = leases.iterator(); iterator.hasNext(); ) {
+            var lease = iterator.next();
+            if (lease.isReleased()) {
                 iterator.remove();
-                handleRenewal(renewal, response);
-                return;
+            } else if (closed || lease.remainingNanos(now) <= 0) {
+                lease.markLost(closed ? new ClosedException(EtcdException.Fate.UNKNOWN) : notRenewed(lease));
+                iterator.remove(); // last, so that the next tick retries if the notification ran out of memory
+            } else if (lease.renewAtNanos - now <= 0) {
+                lease.reportRiskIfDue(now);
+                if (lease.inFlight) {
+                    isLate |= now - lease.sentNanos > Math.min(lease.ttlNanos / 6, MAX_RESPONSE_TIMEOUT_NANOS);
+                } else {
+                    found.add(lease);
+                }
+            }
+        }
+        found.sort(Comparator.<KeptLease>comparingInt(lease -> lease.rejections)
+                .thenComparingLong(lease -> lease.remainingNanos(now)));
+        due = new ArrayDeque<>(found);
+        return isLate;
+    }
+
+    /// Returns the cause for a lease that is only presumed lost.
+    private EtcdException notRenewed(KeptLease lease) {
+        var unreachable = EtcdException.from(calls.transport().deadlineFailure(null, true))
+                .getCause();
+        var reason = unreachable != null ? unreachable : lastFailure;
+        var failure = new ConnectionException(
+                "lease " + Long.toHexString(lease.leaseId()) + " was not renewed in time: "
+                        + (reason == null ? "no member has responded" : reason.getMessage()),
+                EtcdException.Fate.UNKNOWN);
+        failure.initCause(reason);
+        return failure;
+    }
+
+    private void renewDue() {
+        while (stream != null && stream.isOpen && stream.pending.size() < MAX_IN_FLIGHT && !due.isEmpty()) {
+            var lease = due.remove();
+            if (lease.isAlive()) {
+                lease.sentNanos = System.nanoTime();
+                stream.pending.add(new Renewal(lease, lease.sentNanos));
+                lease.inFlight = true;
+                stream.call.send(LeaseKeepAliveRequest.newBuilder()
+                        .setID(lease.leaseId())
+                        .build());
             }
         }
     }
 
-    private void handleRenewal(InFlightRenewal renewal, LeaseKeepAliveResponse response) {
-        var lease = renewal.lease;
-        lease.inFlight = false;
-        if (!leases.contains(lease)) {
-            return;
-        }
-        if (response.getTTL() <= 0) {
-            markLost(lease, new RefusedException(Refusal.LEASE_NOT_FOUND));
-            return;
-        }
-        lease.extend(renewal.sentNanos, TimeUnit.SECONDS.toNanos(response.getTTL()));
-        var result =
-                new Lease.KeepAliveResponse(Protos.header(response.getHeader()), response.getID(), response.getTTL());
-        lease.listenerQueue.execute(() -> {
-            if (!lease.released) {
-                lease.listener.onRenewed(result);
-            }
-        });
-    }
-
-    @SuppressWarnings("ReferenceEquality") // compares stream identity
-    private void handleClose(StreamCall<?, ?> closedStream) {
-        if (stream != closedStream) {
-            return;
-        }
+    /// Stops sending on the current stream.
+    private void leave(RenewalStream current) {
         stream = null;
-        isStreamOpen = false;
-        failedStream = closedStream;
-        if (!inFlightRenewals.isEmpty()) {
-            // Members renew in order and end the stream when they reject a renewal. The oldest pending lease may be the
-            // cause, so it moves to the end, where it cannot block the others again.
-            var oldest = inFlightRenewals.get(0).lease;
-            if (leases.contains(oldest)) {
-                leases.add(oldest);
-            }
-        }
-        inFlightRenewals.forEach(renewal -> renewal.lease.inFlight = false);
-        inFlightRenewals.clear();
+        failedCall = current.call;
+        current.pending.forEach(renewal -> renewal.lease.inFlight = false);
         reopenAtNanos = System.nanoTime() + backoffNanos;
         backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
     }
 
-    private void markLost(KeptLease lease, EtcdException cause) {
-        lease.aliveUntilNanos = System.nanoTime() - 1;
-        // The future completes on a separate task. On the delivery executor a busy listener would delay it, and on this
-        // executor its dependents would delay all other leases.
-        if (!lease.released) {
-            calls.transport().executor().execute(() -> lease.lost.completeInternal(cause));
-        }
-        lease.listenerQueue.execute(() -> {
-            if (!lease.released) {
-                lease.released = true;
-                lease.lost.completeInternal(cause); // the future must be complete before the listener runs
-                lease.listener.onLost(cause);
-            }
-        });
-        leases.remove(lease); // last, so that the next tick retries if the notification ran out of memory
-    }
+    private final class RenewalStream implements StreamCall.Listener<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
+        final long requestedNanos = System.nanoTime();
 
-    @SuppressWarnings("ReferenceEquality") // compares stream identity
-    private final class ResponseListener implements StreamCall.Listener<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
+        /// The renewals that await a response, oldest first.
+        final ArrayDeque<Renewal> pending = new ArrayDeque<>();
+
+        final StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call =
+                calls.redirectable().open(LeaseGrpc.getLeaseKeepAliveMethod(), failedCall, this);
+
+        boolean isOpen;
+        private long openedNanos;
+        private boolean hasResponded;
+
         @Override
-        public void onOpen(StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> openedStream, String endpoint) {
-            openedStream.request(1);
+        public void onOpen(StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> opened, String endpoint) {
+            opened.request(MAX_IN_FLIGHT);
+            long now = System.nanoTime();
             serial.execute(() -> {
-                if (stream == openedStream) {
-                    isStreamOpen = true;
-                    tick();
-                }
+                isOpen = true;
+                openedNanos = now;
+                renewDue();
             });
         }
 
         @Override
         public void onMessage(
-                StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> sourceStream,
-                LeaseKeepAliveResponse response) {
-            sourceStream.request(1);
-            serial.execute(() -> {
-                if (stream == sourceStream) {
-                    handleResponse(response);
-                }
-            });
+                StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> source, LeaseKeepAliveResponse response) {
+            source.request(1);
+            serial.execute(() -> handleResponse(response));
         }
 
         @Override
         public void onClose(
-                StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> closedStream, @Nullable CallFailure failure) {
-            serial.execute(() -> handleClose(closedStream));
-        }
-    }
-
-    /// One lease that is kept alive. Its plain fields are confined to the serial executor; the volatile fields are
-    /// shared.
-    private final class KeptLease implements KeepAlive {
-        private final long id;
-        private final LeaseListener listener;
-        private final SerialExecutor listenerQueue;
-        private final ReadOnlyFuture<EtcdException> lost = new ReadOnlyFuture<>();
-        private volatile long aliveUntilNanos;
-        private volatile boolean released;
-        private long ttlNanos;
-        private long renewAtNanos;
-        private boolean inFlight;
-
-        KeptLease(long id, LeaseListener listener, long startNanos, long ttlNanos) {
-            this.id = id;
-            this.listener = listener;
-            this.listenerQueue = new SerialExecutor(calls.transport().executor(), listenerExecutor);
-            extend(startNanos, ttlNanos);
+                StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> source, @Nullable CallFailure failure) {
+            serial.execute(() -> handleClose(failure == null ? null : EtcdException.from(failure)));
         }
 
-        private void extend(long startNanos, long newTtlNanos) {
-            ttlNanos = newTtlNanos;
-            renewAtNanos = startNanos + ttlNanos / 3;
-            aliveUntilNanos = startNanos + ttlNanos - Math.min(ttlNanos / 10, MAX_MARGIN_NANOS);
+        private void handleResponse(LeaseKeepAliveResponse response) {
+            backoffNanos = INITIAL_BACKOFF_NANOS;
+            lastFailure = null;
+            var header = Protos.header(response.getHeader());
+            if (!hasResponded) {
+                var earlier = leases.stream()
+                        .filter(lease -> lease.startNanos - openedNanos < 0)
+                        .toList();
+                history.verify(
+                        header,
+                        PROBE_KEY,
+                        cause -> earlier.forEach(
+                                lease -> lease.notifyListener(listener -> listener.onHistoryChanged(cause))));
+                hasResponded = true;
+            }
+            history.record(header);
+            for (var iterator = pending.iterator(); iterator.hasNext(); ) {
+                var renewal = iterator.next();
+                if (renewal.lease.leaseId() == response.getID()) {
+                    iterator.remove();
+                    apply(renewal, new Lease.KeepAliveResponse(header, response.getID(), response.getTTL()));
+                    break;
+                }
+            }
+            renewDue();
         }
 
-        /// Returns the timeout of a renewal, which leaves time to try other members before the lease expires.
-        private long responseTimeoutNanos() {
-            return Math.min(ttlNanos / 6, MAX_RESPONSE_TIMEOUT_NANOS);
+        private void apply(Renewal renewal, Lease.KeepAliveResponse response) {
+            var lease = renewal.lease;
+            if (!renewal.canExtend()) {
+                return;
+            }
+            if (response.ttl() <= 0) {
+                lease.markLost(new RefusedException(Refusal.LEASE_NOT_FOUND));
+                leases.remove(lease);
+            } else {
+                lease.extend(renewal.sentNanos, TimeUnit.SECONDS.toNanos(response.ttl()));
+                lease.notifyListener(listener -> listener.onRenewed(response));
+            }
         }
 
-        @Override
-        public long leaseId() {
-            return id;
-        }
-
-        @Override
-        public boolean isAlive() {
-            return !released && aliveUntilNanos - System.nanoTime() > 0;
-        }
-
-        @Override
-        public CompletableFuture<EtcdException> lost() {
-            return lost;
-        }
-
-        @Override
-        public void close() {
-            released = true;
-            serial.execute(() -> leases.remove(this));
+        private void handleClose(@Nullable EtcdException failure) {
+            lateStreams.remove(this);
+            if (equals(stream)) {
+                lastFailure = failure;
+                // Members renew in order and end the stream when they reject a renewal. The oldest pending lease may be
+                // the cause, so it goes last from now on, where it cannot block the others again.
+                if (failure != null && !failure.mayPass() && !pending.isEmpty()) {
+                    pending.element().lease.rejections++;
+                }
+                leave(this);
+            }
         }
     }
 }

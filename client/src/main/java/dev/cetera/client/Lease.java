@@ -10,6 +10,7 @@ import dev.cetera.client.call.RetryPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /// The Lease service. Keys attached to a lease are deleted when it is revoked or expires. Methods block, like those of
 /// [KV].
@@ -118,12 +119,23 @@ public final class Lease {
     /// Renews a lease until the handle is closed or the lease is lost. The grant response supplies the start of the
     /// lease's lifetime, so that its loss is detected even if no renewal ever succeeds.
     public KeepAlive keepAlive(GrantResponse grant, LeaseListener listener) {
-        return keepAlives.keepAlive(grant.id(), grant.askedNanos(), grant.ttl(), listener);
+        return keepAlive(grant, listener, keepAlives.listenerExecutor());
+    }
+
+    /// The same with another executor for the listener than the client's configured one. `Runnable::run` selects the
+    /// client's own threads.
+    public KeepAlive keepAlive(GrantResponse grant, LeaseListener listener, Executor executor) {
+        return keepAlives.keepAlive(grant, listener, executor);
     }
 
     /// Keeps alive a lease that was granted elsewhere. Its remaining TTL is unknown until the first renewal.
     public KeepAlive keepAlive(long id, LeaseListener listener) {
-        return keepAlives.keepAlive(id, listener);
+        return keepAlive(id, listener, keepAlives.listenerExecutor());
+    }
+
+    /// The same with another executor for the listener; see [#keepAlive(GrantResponse, LeaseListener, Executor)].
+    public KeepAlive keepAlive(long id, LeaseListener listener, Executor executor) {
+        return keepAlives.keepAlive(id, listener, executor);
     }
 
     /// Grants a lease and keeps it alive.

@@ -29,6 +29,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -47,7 +48,7 @@ class LeaseTest {
         member.unresponsive.set(true);
         var lossCause = new CompletableFuture<EtcdException>();
         var keepAlive = client.lease().keepAlive(grant, lossCause::complete);
-        assertThat(lossCause.get(30, TimeUnit.SECONDS)).hasMessage("etcdserver: requested lease not found");
+        assertThat(lossCause.get(30, TimeUnit.SECONDS)).hasMessageStartingWith("lease 4d was not renewed in time: ");
         assertThat(keepAlive.isAlive()).isFalse();
         assertThat(keepAlive.lost()).isDone();
     }
@@ -299,8 +300,8 @@ class LeaseTest {
         var calls = scope.closing(Client.connect(member.endpoint()))
                 .invokerFor(
                         ClientInterceptors.intercept(channel, new DropFirstCloseInterceptor()), CallOptions.DEFAULT);
-        long requestedNanos = System.nanoTime() - TimeUnit.SECONDS.toNanos(5);
-        new KeepAliveManager(calls, Runnable::run).keepAlive(5, requestedNanos, 12, cause -> {});
+
+        new KeepAliveManager(calls, Runnable::run).keepAlive(pastGrant(5, 12, 5), cause -> {}, Runnable::run);
         Await.await("a renewal", TIMEOUT, () -> member.callCount("renewal") > 0);
     }
 
@@ -384,5 +385,18 @@ class LeaseTest {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /// With a cost that grows for each lease, the last one would wait for minutes.
+    @Test
+    void leaseIsRenewedBehindManyNewOnes() throws Exception {
+        var member = scope.closing(new FakeMember(1));
+        var client = scope.closing(Client.connect(member.endpoint()));
+        var others = LongStream.range(100, 200_100)
+                .mapToObj(id -> client.lease().keepAlive(pastGrant(id, 3600, 0), cause -> {}))
+                .toList();
+        client.lease().keepAlive(pastGrant(5, 60, 30), cause -> {});
+        Await.await("its renewal", TIMEOUT, () -> member.callCount("renewal of 5") > 0);
+        others.forEach(KeepAlive::close);
     }
 }
