@@ -3,13 +3,17 @@ package dev.cetera.client.concurrency;
 import dev.cetera.api.Refusal;
 import dev.cetera.client.CanceledException;
 import dev.cetera.client.Client;
+import dev.cetera.client.DeadlineException;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.KeepAlive;
+import dev.cetera.client.LeaseListener;
 import dev.cetera.client.RefusedException;
 import dev.cetera.client.transport.ReadOnlyFuture;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
 /// A lease that is kept alive while this process runs. Attached keys are deleted when the session is closed, or when
 /// the process dies or loses contact with the cluster for longer than the TTL.
@@ -20,18 +24,31 @@ public final class Session implements AutoCloseable {
     /// The default TTL, 60 seconds.
     public static final Duration DEFAULT_TTL = Duration.ofSeconds(60);
 
+    /// Whether a session can be relied on.
+    public enum State {
+        /// Its leases are renewed in time.
+        RENEWING,
+        /// Half of the TTL has passed without a renewal. Its locks are still held, but their work should pause.
+        AT_RISK,
+        /// It has ended for good.
+        LOST
+    }
+
     private final Client client;
     private final Duration ttl;
     private final KeepAlive lease;
     private final WaiterLeasePool waiterLeases;
+    private final SessionMonitor monitor;
     private final AtomicBoolean isLossReported = new AtomicBoolean();
     private final ReadOnlyFuture<EtcdException> lost = new ReadOnlyFuture<>();
 
-    private Session(Client client, Duration ttl, KeepAlive lease) {
+    private Session(Client client, Duration ttl, Function<LeaseListener, KeepAlive> keepAlive) {
         this.client = client;
         this.ttl = ttl;
-        this.lease = lease;
-        this.waiterLeases = new WaiterLeasePool(client, ttl, this::markLost);
+        this.monitor = new SessionMonitor(client);
+        this.lease = keepAlive.apply(monitor);
+        this.waiterLeases = new WaiterLeasePool(client, ttl, monitor, this::markLost);
+        monitor.start(this::state, this::markLost);
         var unused = lease.lost().thenAccept(this::markLost);
     }
 
@@ -46,14 +63,16 @@ public final class Session implements AutoCloseable {
     ///     etcd's Go client
     public static Session open(Client client, Duration ttl) {
         var effectiveTtl = orDefault(ttl);
-        return new Session(client, effectiveTtl, client.lease().hold(effectiveTtl, cause -> {}));
+        var grant = client.lease().grant(effectiveTtl);
+        return new Session(client, effectiveTtl, listener -> client.lease().keepAlive(grant, listener, Runnable::run));
     }
 
     /// Opens a session on an existing lease.
     ///
     /// @param ttl the TTL of the leases for locks and elections; [#DEFAULT_TTL] if zero or negative
     public static Session on(Client client, long leaseId, Duration ttl) {
-        return new Session(client, orDefault(ttl), client.lease().keepAlive(leaseId, cause -> {}));
+        return new Session(
+                client, orDefault(ttl), listener -> client.lease().keepAlive(leaseId, listener, Runnable::run));
     }
 
     private static Duration orDefault(Duration ttl) {
@@ -76,10 +95,24 @@ public final class Session implements AutoCloseable {
         return isOwnLeaseAlive() && waiterLeases.areAlive();
     }
 
+    /// Returns the state according to the local clock. A closed session counts as lost.
+    public State state() {
+        if (!isAlive()) {
+            return State.LOST;
+        }
+        return lease.isAtRisk() || waiterLeases.areAtRisk() ? State.AT_RISK : State.RENEWING;
+    }
+
+    /// Calls `listener` with the current state, and then with each change until the session is closed. The calls are
+    /// in order, on the client's own threads.
+    public void onStateChange(Consumer<State> listener) {
+        monitor.add(listener);
+    }
+
     /// A constant-time variant of [#isAlive] that ignores the waiter leases, for waiters that check their own. The
     /// loss of another waiter's lease ends the session slightly later.
     boolean isOwnLeaseAlive() {
-        return !lost.isDone() && lease.isAlive();
+        return !isLossReported.get() && lease.isAlive();
     }
 
     /// Returns a future that completes with the cause when the session is lost, before another client can acquire what
@@ -94,12 +127,14 @@ public final class Session implements AutoCloseable {
     private void markLost(EtcdException cause) {
         if (isLossReported.compareAndSet(false, true)) {
             waiterLeases.orphan();
+            monitor.publish(State.LOST);
             lost.completeInternal(cause);
         }
     }
 
     /// Stops renewing the leases without revoking them. Attached keys remain until the leases expire.
     public void orphan() {
+        monitor.stop();
         lease.close();
         waiterLeases.orphan();
     }
@@ -109,6 +144,7 @@ public final class Session implements AutoCloseable {
     @Override
     public void close() {
         boolean wasAlive = isAlive(); // the clock detects a loss before `lost` completes
+        monitor.stop();
         lease.close();
         var revocations = waiterLeases.close();
         if (!wasAlive) {
@@ -117,12 +153,15 @@ public final class Session implements AutoCloseable {
             return;
         }
         try {
-            client.lease().within(ttl).revoke(leaseId());
+            var timeout = client.config().timeout();
+            client.lease()
+                    .within(timeout.isZero() || timeout.compareTo(ttl) > 0 ? ttl : timeout)
+                    .revoke(leaseId());
         } catch (RefusedException e) {
             if (!e.is(Refusal.LEASE_NOT_FOUND)) {
                 throw e; // a lease that is already gone needs no revocation
             }
-        } catch (CanceledException e) {
+        } catch (CanceledException | DeadlineException e) {
             var unused = waiterLeases.revokeAsync(lease); // this thread must not block, so revoke in the background
             throw e;
         }

@@ -5,6 +5,7 @@ import dev.cetera.client.Client;
 import dev.cetera.client.ClientException;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.KeepAlive;
+import dev.cetera.client.LeaseListener;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -30,6 +31,7 @@ final class WaiterLeasePool {
 
     private final Client client;
     private final Duration ttl;
+    private final LeaseListener listener;
     private final Consumer<EtcdException> onLost;
     private final ReentrantLock lock = new ReentrantLock();
 
@@ -49,7 +51,8 @@ final class WaiterLeasePool {
     /// Creates an empty pool.
     ///
     /// @param onLost called when a lease is lost while a waiter key uses it
-    WaiterLeasePool(Client client, Duration ttl, Consumer<EtcdException> onLost) {
+    WaiterLeasePool(Client client, Duration ttl, LeaseListener listener, Consumer<EtcdException> onLost) {
+        this.listener = listener;
         this.client = client;
         this.ttl = ttl;
         this.onLost = onLost;
@@ -82,7 +85,7 @@ final class WaiterLeasePool {
 
     /// Grants a new lease and keeps it alive.
     KeepAlive grant(Duration timeout) {
-        var lease = client.lease().within(timeout).hold(ttl, cause -> {});
+        var lease = client.lease().keepAlive(client.lease().within(timeout).grant(ttl), listener, Runnable::run);
         boolean wasClosed;
         lock.lock();
         try {
@@ -119,6 +122,16 @@ final class WaiterLeasePool {
         lock.lock();
         try {
             return inUse.stream().allMatch(KeepAlive::isAlive);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /// Returns whether any lease in use is at risk.
+    boolean areAtRisk() {
+        lock.lock();
+        try {
+            return inUse.stream().anyMatch(KeepAlive::isAtRisk);
         } finally {
             lock.unlock();
         }
