@@ -1,10 +1,13 @@
 package dev.cetera.client.naming;
 
+import dev.cetera.client.Client;
 import dev.cetera.client.KV;
 import dev.cetera.client.Key;
 import dev.cetera.client.KeyRange;
 import dev.cetera.client.PutOption;
 import dev.cetera.client.Value;
+import dev.cetera.client.concurrency.PersistentKey;
+import java.time.Duration;
 import java.util.List;
 
 /// A registry of service addresses. Each address is a key of the form `service/address`. Attach it to a session's lease
@@ -21,8 +24,16 @@ public final class Naming {
     ///
     /// @param option usually sets a lease
     public void register(String service, String address, PutOption option) {
-        var value = "{\"Op\":0,\"Addr\":" + toJsonString(address) + ",\"Metadata\":null}";
-        kv.put(prefix(service).plus(address), Value.of(value), option);
+        kv.put(prefix(service).plus(address), valueOf(address), option);
+    }
+
+    /// Registers an address until the result is closed or this process ends, and again after each loss of its lease.
+    public static PersistentKey keepRegistered(Client client, String service, String address, Duration ttl) {
+        return PersistentKey.create(client, prefix(service).plus(address), valueOf(address), ttl);
+    }
+
+    private static Value valueOf(String address) {
+        return Value.of("{\"Op\":0,\"Addr\":" + toJsonString(address) + ",\"Metadata\":null}");
     }
 
     /// Removes an address of a service.
