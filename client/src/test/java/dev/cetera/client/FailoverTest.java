@@ -198,4 +198,19 @@ class FailoverTest {
         }
         assertThat(redirecting.callCount("Put")).isEqualTo(1);
     }
+
+    @Test
+    void onlyEndpointIsDialedAgainWhenItsConnectionHasNoLeader() throws Exception {
+        var balancer = member(1);
+        var client = connect(balancer);
+        client.watch().begin(KeyRange.of("k"), WatchOption.DEFAULTS);
+        await("a watch", TIMEOUT, () -> balancer.watchStreams.size() == 1);
+        balancer.leaderlessConnections.addAll(balancer.remoteAddressesByMethod.get("Watch"));
+
+        assertThatThrownBy(() -> client.kv().within(Duration.ofMillis(200)).put("k", "v"))
+                .isInstanceOf(DeadlineException.class);
+
+        await("the watch has moved", TIMEOUT, () -> balancer.watchStreams.size() == 2);
+        assertThat(client.kv().put("k", "v").header().revision()).isPositive();
+    }
 }

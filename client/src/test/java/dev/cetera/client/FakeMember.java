@@ -111,6 +111,9 @@ final class FakeMember implements AutoCloseable {
     final AtomicInteger rejectedProbes = new AtomicInteger();
     /// Whether requests that require a leader are rejected.
     volatile boolean leaderless;
+
+    /// The connections for which that holds too, as if a load balancer had passed them to such a member.
+    final Set<SocketAddress> leaderlessConnections = ConcurrentHashMap.newKeySet();
     /// Whether requests other than health checks get no response, as at a follower of a failed leader.
     volatile boolean quorumLost;
     /// The error for every request, as at a learner.
@@ -239,8 +242,11 @@ final class FakeMember implements AutoCloseable {
             if (unresponsive.get()) {
                 return new ServerCall.Listener<>() {};
             }
-            var rejection =
-                    leaderless && headers.containsKey(HAS_LEADER) ? Refusal.NO_LEADER.status() : errorForAllCalls;
+            boolean isCutOff =
+                    leaderlessConnections.contains(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+            var rejection = (leaderless || isCutOff) && headers.containsKey(HAS_LEADER)
+                    ? Refusal.NO_LEADER.status()
+                    : errorForAllCalls;
             if (rejection != null) {
                 if ("Check".equals(method)) {
                     rejectedProbes.incrementAndGet();
@@ -251,7 +257,7 @@ final class FakeMember implements AutoCloseable {
             if ("Check".equals(method)) {
                 return next.startCall(call, headers);
             }
-            if (quorumLost) {
+            if (quorumLost || isCutOff) {
                 return new ServerCall.Listener<>() {};
             }
             admittedMethods.add(String.valueOf(method));

@@ -13,6 +13,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
@@ -48,6 +49,10 @@ final class Endpoint {
     private final ScheduledExecutorService timer;
     private final TransportConfig transportConfig;
     private final Runnable onReady;
+    private final Redialer redialer = new Redialer(this);
+
+    /// The channels of the [Redialer], and those that it has replaced.
+    private final Set<ManagedChannel> otherChannels = ConcurrentHashMap.newKeySet();
 
     /// An application-supplied channel, or null. It is assumed to be connected, and is never closed.
     private final @Nullable Channel externalChannel;
@@ -246,6 +251,7 @@ final class Endpoint {
         if (lastChannel != null) {
             lastChannel.shutdownNow();
         }
+        otherChannels.forEach(ManagedChannel::shutdownNow);
         externalCalls.forEach(transportConfig.executor()::execute);
     }
 
@@ -320,7 +326,7 @@ final class Endpoint {
         }
     }
 
-    private void schedule(Runnable task, long delayNanos) {
+    void schedule(Runnable task, long delayNanos) {
         try {
             var unused = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
         } catch (java.util.concurrent.RejectedExecutionException e) {
@@ -350,6 +356,7 @@ final class Endpoint {
                 restart(probedChannel);
             } else {
                 recordResponse();
+                redialer.check();
             }
             if (!isClosed()) {
                 scheduleProbe(intervalNanos);
@@ -406,6 +413,44 @@ final class Endpoint {
         if (newChannel != null) {
             trackState(newChannel);
         }
+    }
+
+    Redialer redialer() {
+        return redialer;
+    }
+
+    /// Returns a further channel to the address, which closes with this endpoint. Returns null if it can have none.
+    @Nullable
+    ManagedChannel dialAgain() {
+        lock.lock();
+        try {
+            if (closed || retired || channel == null) {
+                return null;
+            }
+            otherChannels.removeIf(ManagedChannel::isTerminated);
+            var candidate = connector.apply(endpointAddress);
+            otherChannels.add(candidate);
+            return candidate;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /// Moves new calls and open streams to a channel from [#dialAgain]. Unary calls end where they are.
+    void adopt(ManagedChannel candidate) {
+        var streams = List.copyOf(member.calls);
+        lock.lock();
+        try {
+            if (closed || retired) {
+                return;
+            }
+            otherChannels.add(currentChannel().shutdown());
+            channel = candidate;
+        } finally {
+            lock.unlock();
+        }
+        trackState(candidate);
+        streams.stream().filter(MemberState.Evictable::isRetryable).forEach(MemberState.Evictable::evict);
     }
 
     /// Marshals messages whose content is ignored.

@@ -14,6 +14,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
 /// Finds the members that have no leader, and moves calls away from them.
@@ -43,7 +44,7 @@ final class LeaderMonitor {
     /// The time that a member has to hear from a new leader before its writes fail: three default heartbeats.
     private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
-    private static final RangeRequest QUORUM_READ = RangeRequest.newBuilder()
+    static final RangeRequest QUORUM_READ = RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("health"))
             .setCountOnly(true)
             .build();
@@ -135,7 +136,7 @@ final class LeaderMonitor {
 
     /// Updates the member's availability, then passes on whether it responded that it has no leader.
     void probe(Endpoint endpoint, Consumer<Boolean> onDone) {
-        callRequiringLeader(endpoint, Endpoint.HEALTH_CHECK, new byte[0], status -> {
+        callRequiringLeader(endpoint::newCall, Endpoint.HEALTH_CHECK, new byte[0], status -> {
             var availability = Availability.of(status);
             if (availability != null) {
                 endpoint.member().update(availability);
@@ -158,7 +159,7 @@ final class LeaderMonitor {
                     && other.member().isServing()
                     && (!suspect.member().calls.isEmpty() || awaitsElection(other))) {
                 long sentNanos = System.nanoTime();
-                callRequiringLeader(other, KVGrpc.getRangeMethod(), QUORUM_READ, status -> {
+                callRequiringLeader(other::newCall, KVGrpc.getRangeMethod(), QUORUM_READ, status -> {
                     var availability = Availability.of(status);
                     if (availability != null) {
                         other.member().update(availability);
@@ -172,7 +173,7 @@ final class LeaderMonitor {
     }
 
     /// Members check the credentials of a linearizable read after they have confirmed its read index.
-    private static boolean provesQuorum(Status status) {
+    static boolean provesQuorum(Status status) {
         return status.isOk()
                 || status.getCode() == Status.Code.PERMISSION_DENIED
                 || CallFailure.isStaleToken(String.valueOf(status.getDescription()));
@@ -203,14 +204,17 @@ final class LeaderMonitor {
     }
 
     /// Makes a call that requires a leader, in the root context, so that no caller's deadline ends it.
-    private static <Q, A> void callRequiringLeader(
-            Endpoint endpoint, MethodDescriptor<Q, A> method, Q request, Consumer<Status> onClose) {
+    static <Q, A> void callRequiringLeader(
+            BiFunction<MethodDescriptor<Q, A>, CallOptions, ClientCall<Q, A>> channel,
+            MethodDescriptor<Q, A> method,
+            Q request,
+            Consumer<Status> onClose) {
         var headers = new Metadata();
         headers.put(HAS_LEADER, "true");
         headers.put(FAILOVER, "true");
         Context.ROOT.run(() -> {
-            var call = endpoint.newCall(
-                    method, CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT_NANOS, TimeUnit.NANOSECONDS));
+            var call =
+                    channel.apply(method, CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT_NANOS, TimeUnit.NANOSECONDS));
             call.start(
                     new ClientCall.Listener<>() {
                         @Override

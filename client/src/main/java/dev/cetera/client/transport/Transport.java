@@ -102,7 +102,10 @@ public final class Transport {
     }
 
     private Endpoint newEndpoint(EndpointAddress endpointAddress) {
-        return new Endpoint(endpointAddress, channelFactory::connect, timer, transportConfig, this::onEndpointReady);
+        var endpoint =
+                new Endpoint(endpointAddress, channelFactory::connect, timer, transportConfig, this::onEndpointReady);
+        endpoint.redialer().enableWhile(() -> balancer.endpoints().equals(List.of(endpoint)));
+        return endpoint;
     }
 
     private Endpoint startNamedEndpoint(String address) {

@@ -383,6 +383,9 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
             } else if (status.isOk()) {
                 finish(null);
             } else if (!(evicted ? reopen(0) : redirect(callee, status))) {
+                if (status.getCode() == Status.Code.UNAVAILABLE) {
+                    callee.redialer().check();
+                }
                 var failure = MessageSizeErrors.fromStatus(status, true);
                 if (failure.isStaleToken()) {
                     transport.invalidateToken(token);

@@ -415,6 +415,8 @@ final class UnaryCall<Q, A> {
                     : Failures.normalize(rawStatus);
             if (isMemberResponse(status.getCode())) {
                 callee.recordResponse();
+            } else {
+                callee.redialer().check();
             }
             callee.onCallEnd(attemptTask);
             // A connection that the client closes may still flush a queued request.
