@@ -4,7 +4,7 @@ import dev.cetera.heap.HeapPlan;
 
 /// Bounds what all long readers together hold of data that the store itself no longer needs. Immutable.
 ///
-/// @param quotaBytes the backend's quota
+/// @param quotaBytes the size that the backend may reach
 /// @param heapBytes the heap of memtables and tails
 /// @param indexFiles the number of index files that merges have replaced
 public record ReaderLimits(long quotaBytes, long heapBytes, int indexFiles) {
@@ -12,9 +12,6 @@ public record ReaderLimits(long quotaBytes, long heapBytes, int indexFiles) {
     private static final int INDEX_FILES = 48;
 
     private static final long MIN_INDEX_BYTES = 256 << 20;
-
-    /// The part of the quota that the largest request needs by default.
-    private static final long REQUEST_BYTES = 2 << 20;
 
     /// How much more than now the file may grow between a check and the reuse of an evicted reader's pages.
     private static final int GROWTH_FACTOR = 2;
@@ -33,7 +30,7 @@ public record ReaderLimits(long quotaBytes, long heapBytes, int indexFiles) {
     /// @param otherBytes what counts against the quota besides those pages
     /// @param growthBytes the growth of the file in the last commit, plus the uncommitted changes
     boolean allowsPages(long heldBytes, long otherBytes, long growthBytes) {
-        long reserveBytes = Math.min(REQUEST_BYTES, quotaBytes / 16) + GROWTH_FACTOR * growthBytes;
+        long reserveBytes = GROWTH_FACTOR * growthBytes;
         return heldBytes <= Math.max(MIN_ALLOWANCE_BYTES, quotaBytes / ALLOWANCE_DIVISOR)
                 || otherBytes + heldBytes + reserveBytes <= quotaBytes;
     }

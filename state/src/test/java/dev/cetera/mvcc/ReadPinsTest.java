@@ -102,7 +102,7 @@ class ReadPinsTest {
                     } catch (IOException e) {
                         throw new UncheckedIOException(e);
                     }
-                    assertThat(store.pins().enforce(ReaderLimits.forQuota(fixture.backend.sizeInUse())))
+                    assertThat(store.pins().enforce(ReaderLimits.forQuota(fixture.backend.sizeInUse() - 1)))
                             .hasSize(1);
                 })
                 .join();

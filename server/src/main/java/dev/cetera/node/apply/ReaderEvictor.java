@@ -13,19 +13,21 @@ final class ReaderEvictor {
     private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final StateMachine machine;
+    private final long maxRequestBytes;
     private long evictedCount;
     private long nextLogNanos;
 
-    ReaderEvictor(StateMachine machine, long nowNanos) {
+    ReaderEvictor(StateMachine machine, long maxRequestBytes, long nowNanos) {
+        this.maxRequestBytes = maxRequestBytes;
         this.machine = machine;
         this.nextLogNanos = nowNanos;
     }
 
     void run(long nowNanos) {
-        // During the alarm, an eviction prevents nothing.
+        // During the alarm, an eviction prevents nothing. Otherwise the largest request must still be admitted.
         long quotaBytes = machine.alarms().isActive(AlarmType.NOSPACE)
                 ? Long.MAX_VALUE
-                : machine.quota().limitBytes();
+                : machine.quota().limitBytes() - maxRequestBytes;
         var errors = machine.store().pins().enforce(ReaderLimits.forQuota(quotaBytes));
         evictedCount += errors.size();
         if (!errors.isEmpty() && nowNanos - nextLogNanos >= 0) {
