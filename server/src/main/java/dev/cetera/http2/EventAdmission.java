@@ -16,18 +16,20 @@ final class EventAdmission {
     /// Covers all writes until the next flush, after which the socket is measured.
     private final SendPermit permit;
 
+    private final UnsentAccount account;
     private boolean permitRequested;
 
     /// Null unless the permit is awaited.
     private @Nullable List<Runnable> waitingWrites;
 
     EventAdmission(UnsentAccount account) {
+        this.account = account;
         this.permit = new SendPermit(account, SendPermit.Kind.MESSAGE);
     }
 
     /// Runs a write now or in its turn. If it has any bytes, it must lead to [#onFlushed].
     void submit(long bytes, Runnable write) {
-        if (bytes > UnsentBudget.SMALL_BYTES && !permitRequested) {
+        if (!permitRequested && (bytes > UnsentBudget.SMALL_BYTES || (bytes > 0 && account.hasBacklog()))) {
             permitRequested = true;
             // On a closed connection the writes run too, and fail.
             if (!permit.acquire(Math.min(bytes, UnsentAccount.STREAMING_BYTES), 0, _ -> onWaitEnded())) {

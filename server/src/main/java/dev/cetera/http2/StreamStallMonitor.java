@@ -73,7 +73,7 @@ final class StreamStallMonitor {
     void onWindowUpdate(int stream, int bytes) {
         var clock = clocks.get(stream);
         if (clock != null) {
-            clock.onDelivered(bytes, nowNanos);
+            clock.onProgress(bytes, nowNanos);
         }
     }
 
@@ -126,14 +126,9 @@ final class StreamStallMonitor {
     }
 
     private StallClock clock(Http2Stream stream) {
-        var flowController = connection.remote().flowController();
-        var clock = clocks.computeIfAbsent(stream.id(), _ -> {
-            var started = new StallClock();
-            started.onDelivered(flowController.initialWindowSize(), nowNanos);
-            started.restart(nowNanos);
-            return started;
-        });
-        if (flowController.windowSize(stream) > 0) {
+        boolean isNew = !clocks.containsKey(stream.id());
+        var clock = clocks.computeIfAbsent(stream.id(), _ -> new StallClock(StallClock.READ_STALL_NANOS));
+        if (isNew || connection.remote().flowController().windowSize(stream) > 0) {
             clock.restart(nowNanos);
         }
         return clock;

@@ -177,7 +177,11 @@ public final class MemoryBudget {
         @GuardedBy("this")
         private long bytes;
 
-        private Account() {}
+        final StallClock uploadClock = new StallClock(StallClock.SEND_STALL_NANOS);
+
+        private Account() {
+            uploadClock.restart(now());
+        }
 
         /// Returns an empty reservation.
         ///

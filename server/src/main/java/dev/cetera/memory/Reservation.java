@@ -1,6 +1,7 @@
 package dev.cetera.memory;
 
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 
 /// The part of a [MemoryBudget] that one call holds.
 ///
@@ -38,7 +39,7 @@ public final class Reservation {
     /// The part of `bytes` that the budget counts as payload.
     private long payloadBytes;
 
-    private final StallClock clock = new StallClock();
+    private final StallClock clock = new StallClock(StallClock.SEND_STALL_NANOS);
 
     Reservation(MemoryBudget budget, MemoryBudget.Account account, Runnable onEviction) {
         this.budget = budget;
@@ -143,7 +144,11 @@ public final class Reservation {
     /// Records that more of the request has arrived.
     public void onBytesReceived(long count) {
         synchronized (account) {
-            clock.onProgress(count, budget.now());
+            long now = budget.now();
+            clock.onProgress(count, now);
+            if (count > MemoryBudget.OVERHEAD_BYTES) {
+                account.uploadClock.onProgress(count, now);
+            }
         }
     }
 
@@ -196,12 +201,16 @@ public final class Reservation {
 
     // Methods for the account, under its lock
 
+    /// Uploads share their connection's link, so until the timeout the progress of any counts for all.
     long idleNanos(long nowNanos) {
-        return clock.idleNanos(nowNanos);
+        long ownNanos = clock.idleNanos(nowNanos);
+        return ownNanos >= TimeUnit.MILLISECONDS.toNanos(StallClock.TIMEOUT_MILLIS)
+                ? ownNanos
+                : Math.min(ownNanos, account.uploadClock.idleNanos(nowNanos));
     }
 
     boolean evictIfStalled(long nowNanos) {
-        if (!clock.isStalled(nowNanos)) {
+        if (idleNanos(nowNanos) < StallClock.SEND_STALL_NANOS) {
             return false;
         }
         state = State.RELEASED;

@@ -52,7 +52,7 @@ public final class UnsentAccount {
 
     // State guarded by the lock
 
-    private final StallClock socketClock = new StallClock();
+    private final StallClock socketClock = new StallClock(StallClock.READ_STALL_NANOS);
     private long heldBytes;
     private long socketBytes;
     private long permittedBytes;
@@ -137,11 +137,16 @@ public final class UnsentAccount {
 
     synchronized Pace paceFor(SendPermit permit) {
         if (isSlow() || chargedBytes >= MAX_FAST_BYTES) {
-            return Pace.SLOW;
+            return permit.bytes() > 2 * STREAMING_BYTES ? Pace.SLOW_LARGE : Pace.SLOW;
         }
         return deliveredBytes >= STREAMING_BYTES || permittedBytes + unsentBytes() + permit.bytes() <= MEDIUM_BYTES
                 ? Pace.FAST
                 : Pace.UNKNOWN;
+    }
+
+    /// Returns whether the client is so far behind that even a small message of a stream needs a permit.
+    public boolean hasBacklog() {
+        return unsentBytes() > UnsentBudget.SMALL_BYTES;
     }
 
     public synchronized boolean isSlow() {
@@ -175,11 +180,11 @@ public final class UnsentAccount {
         socketBytes = bufferedBytes;
         charge(0);
         sampledNanos += TimeUnit.MILLISECONDS.toNanos(elapsedMillis);
-        socketClock.onDelivered(newBytes, sampledNanos);
+        socketClock.onProgress(newBytes, sampledNanos);
         if (socketBytes <= FREE_BYTES) {
             socketClock.restart(sampledNanos);
         }
-        long waitedMillis = unsentBytes() > UnsentBudget.SMALL_BYTES ? elapsedMillis : -elapsedMillis;
+        long waitedMillis = hasBacklog() ? elapsedMillis : -elapsedMillis;
         lagMillis = Math.clamp(lagMillis + waitedMillis - newBytes / FAST_BYTES_PER_MILLI, 0, 4 * SLOW_MILLIS);
         if (closed) {
             return true;

@@ -34,6 +34,8 @@ public final class UnsentBudget {
         /// It has received too little to show that it reads.
         UNKNOWN(1.5),
         SLOW(1),
+        /// It is slow, and its next chunk is a large value. Such a turn is long, and must not delay the short ones.
+        SLOW_LARGE(0.75),
         FAST(2);
 
         private final double usageFactor;
@@ -181,13 +183,9 @@ public final class UnsentBudget {
 
     /// While faster clients wait too, slower ones share their limit. Otherwise they would never get a turn.
     private synchronized @Nullable Pace nextPace() {
-        var fastest = waiters(Pace.FAST).isEmpty() ? Pace.UNKNOWN : Pace.FAST;
-        if (isFullFor(waiters(fastest).isEmpty() ? Pace.SLOW : fastest)) {
-            return null;
-        }
-        return queues.keySet().stream()
+        var waiting = queues.keySet().stream()
                 .filter(pace -> !waiters(pace).isEmpty())
-                .findFirst()
-                .orElse(null);
+                .toList();
+        return waiting.stream().allMatch(this::isFullFor) ? null : waiting.getFirst();
     }
 }

@@ -143,7 +143,7 @@ final class WaitQueue {
             servingLoop = null;
         } else if (idleNanos >= BLOCKED_NANOS) {
             waiters.forEach(waiter -> execute(waiter.loop(), waiter.listener()::onQueueBlocked));
-            if (stuckNanos >= StallClock.STALL_NANOS) {
+            if (stuckNanos >= StallClock.SEND_STALL_NANOS) {
                 budget.evictStalled();
             }
         }

@@ -48,7 +48,7 @@ class MemoryBudgetTest {
         var account = budget.open();
         var stalled = reserve(account, "stalled");
         var dripping = reserve(account, "dripping");
-        var progressing = reserve(account, "progressing");
+        var progressing = reserve(budget.open(), "progressing");
         var pinned = reserve(account, "pinned");
         for (var reservation : List.of(stalled, dripping, progressing, pinned)) {
             assertThat(reservation.growTo(2 * MIB)).isTrue();
@@ -57,7 +57,7 @@ class MemoryBudgetTest {
         var late = reserve(budget.open(), "late");
         assertThat(late.growTo(6 * MIB)).isFalse();
 
-        clock.addAndGet(StallClock.STALL_NANOS);
+        clock.addAndGet(StallClock.SEND_STALL_NANOS);
         dripping.onBytesReceived(1);
         progressing.onBytesReceived(64 << 10);
 
@@ -77,5 +77,20 @@ class MemoryBudgetTest {
         reservation.release();
         reservation.release();
         assertThat(budget.usedBytes()).isZero();
+    }
+
+    @Test
+    void uploadThatWaitsForOthersOfItsConnectionLastsUntilTheTimeout() {
+        var account = budget.open();
+        var progressing = reserve(account, "progressing");
+        assertThat(reserve(account, "waiting").growTo(MIB) && progressing.growTo(MIB))
+                .isTrue();
+        for (int seconds = 0; seconds < 60; seconds++) {
+            assertThat(evicted).isEmpty();
+            clock.addAndGet(1_000_000_000L);
+            progressing.onBytesReceived(16 << 10);
+            budget.evictStalled();
+        }
+        assertThat(evicted).containsExactly("waiting");
     }
 }

@@ -8,8 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 class UnsentBudgetTest {
     private static final long LIMIT = 1 << 20;
@@ -90,14 +88,20 @@ class UnsentBudgetTest {
         assertThat(holder.onSample(LIMIT, 0, 50)).isFalse();
     }
 
-    @ParameterizedTest
-    @CsvSource({"0, 3000", "500000, 6500", "50000000, 10000"})
-    void timeUntilAStallGrowsWithWhatTheClientMayHaveBuffered(long receivedBytes, long stallMillis) {
+    @Test
+    void trickleStallsAfterTenSeconds() {
         var reader = connection();
         holding(2 * LIMIT);
-        assertThat(reader.onSample(50_000, receivedBytes, 0)).isTrue();
-        assertThat(reader.onSample(50_000, receivedBytes + 1, stallMillis - 1)).isTrue();
-        assertThat(reader.onSample(50_000, receivedBytes + 2, 2)).isFalse();
+        assertThat(reader.onSample(50_000, 1_000, 9_999)).isTrue();
+        assertThat(reader.onSample(50_000, 2_000, 1)).isFalse();
+    }
+
+    @Test
+    void slowReaderOfSmallChunksDoesNotWaitBehindLargeValues() {
+        var slow = connection();
+        assertThat(slow.onSample(LIMIT / 4 * 3, 0, 1_000)).isTrue();
+        assertThat(acquire(slow, 1_000_000)).isFalse();
+        assertThat(acquire(slow, 100_000)).isTrue();
     }
 
     @Test

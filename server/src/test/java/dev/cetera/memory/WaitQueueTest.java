@@ -99,9 +99,9 @@ class WaitQueueTest {
         var _ = request("stalled", 7 * MIB);
         var _ = request("older", 6 * MIB);
         var _ = request("newest", 6 * MIB);
-        advanceTime(StallClock.STALL_NANOS / 2);
+        advanceTime(StallClock.SEND_STALL_NANOS / 2);
         assertThat(events).containsExactly("stalled");
-        advanceTime(StallClock.STALL_NANOS / 2);
+        advanceTime(StallClock.SEND_STALL_NANOS / 2);
         assertThat(events).containsExactly("stalled", "stalled evicted", "newest");
     }
 

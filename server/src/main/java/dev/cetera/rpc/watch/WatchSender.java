@@ -101,7 +101,7 @@ sealed interface WatchSender {
         private final UnsentAccount account;
         private final SendPermit permit;
 
-        /// Non-empty only while the call is not ready, or waits for the permit to copy a large message.
+        /// Non-empty only while the call is not ready, or waits for the permit.
         private final Queue<WatchMessage> queue = new ArrayDeque<>();
 
         /// Null if the caller needs whole messages.
@@ -110,6 +110,9 @@ sealed interface WatchSender {
         private final List<WatchMessage> pendingParts = new ArrayList<>();
 
         private long unsentBytes;
+
+        /// Whether the first message of the queue has requested the permit.
+        private boolean usesPermit;
         /// Set when the limit is reached, and cleared only when the queue is empty. Watchers that fall behind
         /// need a history page, which costs the same however few of its messages can be sent.
         private boolean full;
@@ -176,6 +179,9 @@ sealed interface WatchSender {
             if (isLarge(message)) {
                 memory.release(
                         message.response().events(), message.response().events().size());
+            }
+            if (usesPermit) {
+                usesPermit = false;
                 permit.release();
             }
         }
@@ -189,7 +195,8 @@ sealed interface WatchSender {
         public void flush() {
             while (!queue.isEmpty() && call.isReady()) {
                 var next = queue.element();
-                if (isLarge(next) && !permit.acquire((long) InProcessChannel.EXPANSION_FACTOR * next.size(), onReady)) {
+                usesPermit |= isLarge(next) || account.hasBacklog();
+                if (usesPermit && !permit.acquire((long) InProcessChannel.EXPANSION_FACTOR * next.size(), onReady)) {
                     break;
                 }
                 if (partSink == null || next.isLast()) {
