@@ -66,6 +66,9 @@ final class FakeMember implements NodeFactory, NodeFactory.RunningMember {
     }
 
     @Override
+    public void lingerForQuorum(long elapsedNanos) {}
+
+    @Override
     public void transferLeadership() throws InterruptedException {
         onLeadershipTransfer.run();
         if (Thread.interrupted()) { // like a real wait for the new leader
