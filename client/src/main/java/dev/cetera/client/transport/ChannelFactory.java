@@ -1,9 +1,9 @@
 package dev.cetera.client.transport;
 
+import dev.cetera.client.call.ConnectFailures;
 import dev.cetera.client.call.MessageSpool;
 import dev.cetera.client.call.TransportConfig;
 import dev.cetera.endpoint.EndpointAddress;
-import dev.cetera.endpoint.Ipv6Zones;
 import dev.cetera.endpoint.TlsContexts;
 import io.grpc.ManagedChannel;
 import io.grpc.NameResolver;
@@ -137,14 +137,11 @@ final class ChannelFactory {
         return channel;
     }
 
-    /// Returns a builder for a TCP endpoint. gRPC cannot resolve host names that are invalid in a URI, such as
-    /// Docker Compose's names with an underscore and many IPv6 zones, so those get a custom resolver.
+    /// Returns a builder for a TCP endpoint. gRPC's own resolver is missing from a fat jar that does not merge
+    /// service files. It also rejects host names that are invalid in a URI, such as Docker Compose's names with an
+    /// underscore and many IPv6 zones.
     @SuppressWarnings("deprecation") // no other API sets a resolver for a single channel
     private NettyChannelBuilder tcpChannelBuilder(EndpointAddress endpointAddress) {
-        if (!Ipv6Zones.hasZone(endpointAddress.host())
-                && URI.create("//" + endpointAddress.authority()).getHost() != null) {
-            return NettyChannelBuilder.forAddress(endpointAddress.host(), endpointAddress.port());
-        }
         return NettyChannelBuilder.forTarget(
                         "host:///" + URLEncoder.encode(endpointAddress.authority(), StandardCharsets.UTF_8))
                 .nameResolverFactory(new NameResolver.Factory() {
