@@ -40,10 +40,19 @@ public record ConnectFailures(
         return "the server certificate is signed by an unknown authority (specify the CA with " + caSetting + ")";
     }
 
+    /// Returns the explanation for a class or method that gRPC needs and the class path lacks.
+    public static String incompatibleLibraries(Throwable error) {
+        return "the application's gRPC jars are incompatible with each other (import grpc-bom 1.60 or later"
+                + " to give them one version, or replace cetera-client with cetera-client-shaded): " + error;
+    }
+
     /// Explains the status with which gRPC reports a failed connection attempt.
     public String explain(Status status) {
         var causes = causeChain(status.getCause());
         for (var cause : causes) {
+            if (cause instanceof LinkageError) {
+                return incompatibleLibraries(cause);
+            }
             if (cause instanceof UnknownHostException) {
                 return NO_SUCH_HOST;
             }

@@ -31,6 +31,7 @@ import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.ServiceConfigurationError;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -88,7 +89,19 @@ final class ChannelFactory {
         return new NioEventLoopGroup(count, threadFactory);
     }
 
+    /// Returns a channel that has not started to connect.
+    ///
+    /// @throws IllegalStateException if gRPC's jars are incompatible with each other
     ManagedChannel connect(EndpointAddress endpointAddress) {
+        try {
+            GrpcLibraries.prepare(eventLoopGroup);
+            return newChannel(endpointAddress);
+        } catch (LinkageError | ServiceConfigurationError e) {
+            throw new IllegalStateException(ConnectFailures.incompatibleLibraries(e), e);
+        }
+    }
+
+    private ManagedChannel newChannel(EndpointAddress endpointAddress) {
         NettyChannelBuilder builder;
         if (endpointAddress.isSocketFile()) {
             if (!Epoll.isAvailable()) {
@@ -147,7 +160,11 @@ final class ChannelFactory {
                 .nameResolverFactory(new NameResolver.Factory() {
                     @Override
                     public NameResolver newNameResolver(URI target, NameResolver.Args args) {
-                        return new HostNameResolver(endpointAddress, transportConfig.executor());
+                        return new HostNameResolver(
+                                endpointAddress,
+                                transportConfig.executor(),
+                                args.getSynchronizationContext(),
+                                args.getProxyDetector());
                     }
 
                     @Override
