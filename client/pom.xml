@@ -13,6 +13,8 @@
   <description>The etcd client for Java 17 and later: keys, watches, leases, locks, elections.</description>
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
+    <!-- Many tests provoke failures that the client logs. The output is in target/surefire-reports. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
   </properties>
   <dependencies>
     <dependency>
