@@ -2,7 +2,6 @@ package dev.cetera.spring;
 
 import dev.cetera.client.Client;
 import dev.cetera.client.ClientBuilder;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +30,20 @@ public record CeteraProperties(
         @Nullable Tls tls) {
     static final String PREFIX = "cetera";
 
-    /// The `cetera.tls.*` properties. The files are reloaded when they change.
+    /// Treats empty credentials and empty TLS settings as not set. A named user may have an empty password.
+    public CeteraProperties {
+        username = emptyToNull(username);
+        password = username == null ? emptyToNull(password) : password;
+        tls = new Tls(null, null, null, null).equals(tls) ? null : tls;
+    }
+
+    /// A placeholder such as `${VARIABLE:}` yields an empty value.
+    private static @Nullable String emptyToNull(@Nullable String value) {
+        return value == null || value.isBlank() ? null : value;
+    }
+
+    /// The `cetera.tls.*` properties. A file is a path, or a `classpath:` or `file:` location. Files outside a jar
+    /// are reloaded when they change.
     ///
     /// @param trustedCa File of the trusted CA certificates. The default is the JDK's trust store.
     /// @param certificate File of the client certificate.
@@ -42,12 +54,22 @@ public record CeteraProperties(
             @Nullable String certificate,
             @Nullable String key,
             @Nullable String serverName) {
+        /// Treats empty values as not set.
+        public Tls {
+            trustedCa = emptyToNull(trustedCa);
+            certificate = emptyToNull(certificate);
+            key = emptyToNull(key);
+            serverName = emptyToNull(serverName);
+        }
+
         private dev.cetera.client.Tls settings() {
             var tls = trustedCa == null
                     ? dev.cetera.client.Tls.system()
-                    : dev.cetera.client.Tls.trusting(Path.of(trustedCa));
+                    : dev.cetera.client.Tls.trusting(ResourcePaths.resolve("cetera.tls.trusted-ca", trustedCa));
             if (certificate != null && key != null) {
-                tls = tls.withCertificate(Path.of(certificate), Path.of(key));
+                tls = tls.withCertificate(
+                        ResourcePaths.resolve("cetera.tls.certificate", certificate),
+                        ResourcePaths.resolve("cetera.tls.key", key));
             } else if (certificate != null || key != null) {
                 throw new IllegalArgumentException("cetera.tls.certificate and cetera.tls.key must be set together");
             }
@@ -57,7 +79,7 @@ public record CeteraProperties(
 
     /// Returns a client builder with these settings.
     ///
-    /// @throws IllegalArgumentException if a required property is missing
+    /// @throws IllegalArgumentException if a required property or a class path resource is missing
     public ClientBuilder toBuilder() {
         if (endpoints.isEmpty()) {
             throw new IllegalArgumentException("cetera.endpoints is not set; expected the members' client URLs");
