@@ -31,7 +31,9 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 public final class TestScope implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
     private @Nullable Path directory;
-    private boolean classScoped;
+    /// The class whose static field this is; null for the scope of one test.
+    private @Nullable ExtensionContext owner;
+
     private boolean failed;
 
     /// Returns the directory of this test or class, creating it on the first call.
@@ -52,16 +54,18 @@ public final class TestScope implements BeforeAllCallback, AfterEachCallback, Af
         return resource;
     }
 
-    /// JUnit calls this only for an extension in a static field.
+    /// JUnit calls this only for an extension in a static field, and again for each nested class.
     @Override
     public void beforeAll(ExtensionContext context) {
-        classScoped = true;
+        if (owner == null) {
+            owner = context;
+        }
     }
 
     @Override
     public void afterEach(ExtensionContext context) throws Exception {
         recordFailure(context);
-        if (!classScoped) {
+        if (owner == null) {
             close(context);
         }
     }
@@ -70,7 +74,10 @@ public final class TestScope implements BeforeAllCallback, AfterEachCallback, Af
     @Override
     public void afterAll(ExtensionContext context) throws Exception {
         recordFailure(context);
-        close(context);
+        if (context.equals(owner)) {
+            owner = null;
+            close(context);
+        }
     }
 
     private void recordFailure(ExtensionContext context) throws IOException {
