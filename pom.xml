@@ -27,6 +27,7 @@
     <module>storage</module>
     <module>state</module>
     <module>client</module>
+    <module>client-shaded</module>
     <module>console</module>
     <module>ctl</module>
     <module>server</module>

@@ -33,6 +33,11 @@
       </dependency>
       <dependency>
         <groupId>dev.cetera</groupId>
+        <artifactId>cetera-client-shaded</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cetera</groupId>
         <artifactId>cetera-compat</artifactId>
         <version>${project.version}</version>
       </dependency>
