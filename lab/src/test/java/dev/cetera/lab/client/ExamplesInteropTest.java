@@ -20,10 +20,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /// Installs and deploys the artifacts from a copy of the sources, and runs the projects in `examples` against them.
 ///
@@ -36,6 +39,7 @@ class ExamplesInteropTest {
     private static final List<String> PUBLISHED = List.of(
             "api",
             "client",
+            "client-shaded",
             "compat",
             "console",
             "ctl",
@@ -51,7 +55,7 @@ class ExamplesInteropTest {
     /// The Javadoc of the other modules would add a third to the build. `-Dcetera.matrix=full` includes it.
     private static final List<String> DOCUMENTED = "full".equals(System.getProperty("cetera.matrix"))
             ? PUBLISHED
-            : List.of("client", "junit", "server", "spring-boot-starter");
+            : List.of("client", "client-shaded", "junit", "server", "spring-boot-starter");
 
     @RegisterExtension
     static final TestScope scope = new TestScope();
@@ -156,6 +160,10 @@ class ExamplesInteropTest {
         assertThat(maven(project, Map.of(), "test")).contains("Tests run: 1, Failures: 0, Errors: 0, Skipped: 0");
     }
 
+    @Nested
+    @Execution(ExecutionMode.SAME_THREAD)
+    class Packaging extends ClientPackaging {}
+
     /// Copies an example, and adds the root POM's profile with Error Prone to it.
     private static Path example(String name) throws IOException {
         var project = workPath(name);
@@ -181,16 +189,16 @@ class ExamplesInteropTest {
                 withProperties.replace("</properties>", "<maven.javadoc.skip>true</maven.javadoc.skip></properties>"));
     }
 
-    private static String fromRootPom(String pattern) throws IOException {
+    static String fromRootPom(String pattern) throws IOException {
         var matcher = Pattern.compile(pattern).matcher(Files.readString(ROOT.resolve("pom.xml")));
         return matcher.results().findFirst().orElseThrow().group(1);
     }
 
-    private static Path workPath(String name) {
+    static Path workPath(String name) {
         return scope.directory().resolve(name);
     }
 
-    private static Path deployed(String name, String suffix) throws IOException {
+    static Path deployed(String name, String suffix) throws IOException {
         try (var files = Files.walk(workPath("deployed/dev/cetera/cetera-" + name))) {
             return files.filter(file -> file.toString().matches(".*\\d" + Pattern.quote(suffix)))
                     .findAny()
@@ -198,7 +206,7 @@ class ExamplesInteropTest {
         }
     }
 
-    private static List<String> entries(Path jar) throws IOException {
+    static List<String> entries(Path jar) throws IOException {
         try (var zip = FileSystems.newFileSystem(jar);
                 var files = Files.walk(zip.getPath("/"))) {
             return files.map(Path::toString).toList();
@@ -233,7 +241,7 @@ class ExamplesInteropTest {
     }
 
     /// Runs Maven on this JDK, expects success and returns the output.
-    private static String maven(Path project, Map<String, String> environment, String... arguments)
+    static String maven(Path project, Map<String, String> environment, String... arguments)
             throws IOException, InterruptedException {
         var command = new ArrayList<>(List.of("mvn", "-B", "-ntp", "-Dmaven.repo.local=" + workPath("local")));
         command.addAll(List.of(arguments));

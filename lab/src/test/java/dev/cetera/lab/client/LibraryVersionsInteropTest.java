@@ -78,6 +78,7 @@ class LibraryVersionsInteropTest {
         var closedEndpoint = "127.0.0.1:" + reservedSocket.getLocalPort();
         classPath.add(location(LibraryVersionsApplication.class));
         var output = run(
+                scope,
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "--enable-native-access=ALL-UNNAMED",
@@ -129,6 +130,7 @@ class LibraryVersionsInteropTest {
                                 "<exclusions>" + exclusions.getLast() + "</exclusions>")));
         var listing = scope.directory().resolve("class-path");
         var _ = run(
+                scope,
                 "mvn",
                 "-B",
                 "-q",
@@ -141,7 +143,7 @@ class LibraryVersionsInteropTest {
                 .toList();
     }
 
-    private static String dependency(String group, String artifact, String extraXml) {
+    static String dependency(String group, String artifact, String extraXml) {
         return "<dependency><groupId>%s</groupId><artifactId>%s</artifactId>%s</dependency>"
                 .formatted(group, artifact, extraXml);
     }
@@ -158,7 +160,7 @@ class LibraryVersionsInteropTest {
         return Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI());
     }
 
-    private String run(String... command) throws IOException, InterruptedException {
+    static String run(TestScope scope, String... command) throws IOException, InterruptedException {
         var output = Files.createTempFile(scope.directory(), "output-", ".txt");
         var builder = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
         builder.environment().remove("JAVA_TOOL_OPTIONS");
