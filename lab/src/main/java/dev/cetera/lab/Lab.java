@@ -1,6 +1,7 @@
 package dev.cetera.lab;
 
 import dev.cetera.lab.campaign.CampaignCommand;
+import dev.cetera.lab.clientbench.ClientsCommand;
 import dev.cetera.lab.compare.CompareCommand;
 import dev.cetera.lab.differential.DifferentialCommand;
 import dev.cetera.lab.failover.FailoverCommand;
@@ -30,6 +31,7 @@ import picocli.CommandLine.Command;
             CampaignCommand.class,
             Capacity.class,
             CatchUp.class,
+            ClientsCommand.class,
             CompareCommand.class,
             DifferentialCommand.class,
             FailoverCommand.class,

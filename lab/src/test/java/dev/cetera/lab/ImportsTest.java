@@ -42,7 +42,7 @@ class ImportsTest {
             warmup embed training launcher
             lab.history lab.model lab.check lab.workload lab.proxy lab.cluster
             lab.sim lab.sim.autopilot lab.sim.runner lab.campaign lab.fuzz
-            lab.stats lab.load lab.compare lab.failover lab.micro lab.upgrade lab.differential lab
+            lab.stats lab.clientbench lab.load lab.compare lab.failover lab.micro lab.upgrade lab.differential lab
             """.strip().split("\\s+", -1));
 
     /// Imports that the order would allow, but that would join parts which are meant to be independent: a pattern of
