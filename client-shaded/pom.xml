@@ -15,6 +15,8 @@
     <!-- The release profile attaches those of the client. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
+    <!-- bin/test skips the shading, which is slow. ExamplesInteropTest builds and tests the jar. -->
+    <cetera.shade.skip>false</cetera.shade.skip>
   </properties>
   <dependencies>
     <dependency>
@@ -49,6 +51,7 @@
               <goal>shade</goal>
             </goals>
             <configuration>
+              <skip>${cetera.shade.skip}</skip>
               <createDependencyReducedPom>false</createDependencyReducedPom>
               <relocations>
                 <relocation>
