@@ -42,6 +42,12 @@ final class WatchMultiplexer {
     /// The watch ID in the response to a progress request.
     private static final long BROADCAST_WATCH_ID = -1;
 
+    /// The responses that are requested in advance while they are small. Requesting each after the last would take
+    /// three thread switches for it.
+    private static final int READ_AHEAD = 32;
+
+    private static final int SMALL_RESPONSE_BYTES = 64 << 10;
+
     private final CallInvoker calls;
     private final SerialExecutor serial;
     private final HistoryCheck history;
@@ -168,19 +174,6 @@ final class WatchMultiplexer {
             stream.send(WatchRequest.newBuilder()
                     .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(id))
                     .build());
-        }
-    }
-
-    /// Handles a response and requests the next. If handling fails, it cancels the stream, so that the watches
-    /// resume and receive the lost events again.
-    private void receive(StreamCall<?, ?> sourceStream, WatchResponse response) {
-        try {
-            message(response);
-            sourceStream.request(1);
-        } catch (Throwable e) {
-            backoffNanos = LONG_BACKOFF_NANOS;
-            sourceStream.cancel();
-            throw e;
         }
     }
 
@@ -389,6 +382,28 @@ final class WatchMultiplexer {
 
     @SuppressWarnings("ReferenceEquality") // compares stream identity
     private final class ResponseListener implements StreamCall.Listener<WatchRequest, WatchResponse> {
+        // Serial executor only
+        private int requested = 1;
+        private boolean hasFailed;
+
+        /// Handles a response and requests more. If handling fails, it cancels the stream and ignores its other
+        /// responses, so that the watches resume and receive the lost events again.
+        private void receive(StreamCall<?, ?> sourceStream, WatchResponse response) {
+            try {
+                message(response);
+                int target = response.getSerializedSize() <= SMALL_RESPONSE_BYTES ? READ_AHEAD : 1;
+                if (--requested <= target / 2) {
+                    sourceStream.request(target - requested);
+                    requested = target;
+                }
+            } catch (Throwable e) {
+                hasFailed = true;
+                backoffNanos = LONG_BACKOFF_NANOS;
+                sourceStream.cancel();
+                throw e;
+            }
+        }
+
         @Override
         public void onOpen(StreamCall<WatchRequest, WatchResponse> openedStream, String endpoint) {
             openedStream.request(1);
@@ -407,7 +422,7 @@ final class WatchMultiplexer {
         @Override
         public void onMessage(StreamCall<WatchRequest, WatchResponse> sourceStream, WatchResponse response) {
             serial.execute(() -> {
-                if (stream == sourceStream) {
+                if (stream == sourceStream && !hasFailed) {
                     receive(sourceStream, response);
                 }
             });
