@@ -25,6 +25,11 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
     </dependency>
+    <dependency>
+      <!-- A managed version reaches applications only if the dependency is declared. -->
+      <groupId>com.google.guava</groupId>
+      <artifactId>guava</artifactId>
+    </dependency>
     <!-- Tells clients what is served. -->
     <dependency>
       <groupId>io.grpc</groupId>
