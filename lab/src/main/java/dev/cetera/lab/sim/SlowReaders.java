@@ -62,10 +62,16 @@ final class SlowReaders {
 
     private void list(Host host) {
         int incarnation = host.incarnation();
-        host.node().range(ALL_KEYS, Callback.andThen(Callback.noop(), response -> {
+        boolean descending = completedCount % 2 == 1;
+        var request = descending
+                ? ALL_KEYS.toBuilder()
+                        .setSortOrder(RangeRequest.SortOrder.DESCEND)
+                        .build()
+                : ALL_KEYS;
+        host.node().range(request, Callback.andThen(Callback.noop(), response -> {
             var stream = response.stream();
             if (stream != null) {
-                new Reader(host, incarnation, response.revision(), stream).pause();
+                new Reader(host, incarnation, response.revision(), descending, stream).pause();
             }
         }));
     }
@@ -74,10 +80,12 @@ final class SlowReaders {
         private final Host host;
         private final int incarnation;
         private final long revision;
+        private final boolean descending;
         private final StreamedRange stream;
         private final List<KeyValue> kvs = new ArrayList<>();
 
-        Reader(Host host, int incarnation, long revision, StreamedRange stream) {
+        Reader(Host host, int incarnation, long revision, boolean descending, StreamedRange stream) {
+            this.descending = descending;
             this.host = host;
             this.incarnation = incarnation;
             this.revision = revision;
@@ -98,7 +106,7 @@ final class SlowReaders {
             var expected = List.copyOf(referenceLog.model().keysAt(revision).values());
             StateChecks.checkKeys(
                     "a slow reader of " + host + " at revision " + revision,
-                    expected,
+                    descending ? expected.reversed() : expected,
                     new RangeResult(kvs, kvs.size(), revision));
             completedCount++;
         }
