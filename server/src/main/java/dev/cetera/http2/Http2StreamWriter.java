@@ -62,6 +62,8 @@ final class Http2StreamWriter implements DirectConnection {
 
         boolean isPlainHttp(int stream);
 
+        boolean isBackup(int stream);
+
         /// Notifies the service that a call has been cancelled.
         void cancelCall(ChannelHandlerContext ctx, int stream) throws Http2Exception;
     }

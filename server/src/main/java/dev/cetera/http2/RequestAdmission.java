@@ -19,6 +19,7 @@ import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.util.AsciiString;
 import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
 import java.util.ArrayList;
@@ -206,6 +207,11 @@ final class RequestAdmission {
         return call == null || call.kind == CallKind.STREAMING ? null : call.callReservation;
     }
 
+    boolean isBackup(int stream) {
+        var call = calls.get(stream);
+        return call != null && call.isBackup;
+    }
+
     void onStreamClosed(int stream) {
         var call = calls.remove(stream);
         if (call != null) {
@@ -283,6 +289,7 @@ final class RequestAdmission {
     private final class Call implements Reservation.WaitListener {
         private final int stream;
         private final CallKind kind;
+        private final boolean isBackup;
         private final long baseBytes;
 
         /// Covers the call itself, and its request if it has a single one.
@@ -309,6 +316,7 @@ final class RequestAdmission {
         Call(int stream, Http2Headers headers) {
             var path = headers.path();
             this.stream = stream;
+            this.isBackup = AsciiString.contentEquals(path, "/etcdserverpb.Maintenance/Snapshot");
             this.kind = path == null || path.isEmpty()
                     ? CallKind.SHORT
                     : MethodTraits.kindOf(path.toString().substring(1));

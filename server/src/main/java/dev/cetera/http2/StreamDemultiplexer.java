@@ -281,6 +281,11 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
         return httpStreams.containsKey(stream);
     }
 
+    @Override
+    public boolean isBackup(int stream) {
+        return admission != null && admission.isBackup(stream);
+    }
+
     private StreamStallMonitor stalls() {
         return http2StreamWriter.stalls;
     }

@@ -96,11 +96,13 @@ final class StreamStallMonitor {
             }
             long idleNanos =
                     Math.max(unsent.idleNanos(), Math.max(own.idleNanos(nowNanos), shared.idleNanos(nowNanos)));
-            // The events of a watch have their own budget, whose owner ends the stream.
+            // The events of a watch have their own budget, whose owner ends the stream. A backup holds little, and a
+            // Go client reopens its window only after several MiB.
             boolean isBidirectional = calls.reservation(id) == null && !calls.isPlainHttp(id);
             if ((idleNanos >= timeoutNanos && (transfers.contains(id) || calls.isPlainHttp(id)))
                     || (stalled.contains(id)
                             && !isBidirectional
+                            && !calls.isBackup(id)
                             && unsent.budget().isContended())) {
                 unsent.budget().refusals().recordStall();
                 writer.abort(id, isBidirectional ? Http2Error.INTERNAL_ERROR : Http2Error.ENHANCE_YOUR_CALM);
