@@ -2,21 +2,24 @@ package dev.cetera.logs;
 
 import java.util.concurrent.TimeUnit;
 
-/// Limits one kind of warning per second. After a stall every request is slow, and logging each would prolong the
-/// stall. Guarded by its own lock.
+/// Limits the rate of one kind of warning, which clients or a stall can cause any number of. Guarded by its own lock.
 public final class WarningLimit {
-    private static final int PER_SECOND = 100;
+    private final int lines;
+    private final long intervalNanos;
+    private long startNanos;
+    private long count;
 
-    private long second;
-    private int admitted;
+    public WarningLimit(int lines, long perSeconds) {
+        this.lines = lines;
+        this.intervalNanos = TimeUnit.SECONDS.toNanos(perSeconds);
+    }
 
     /// Returns whether a warning may be logged now.
     public synchronized boolean admit(long nowNanos) {
-        long now = TimeUnit.NANOSECONDS.toSeconds(nowNanos);
-        if (now != second) {
-            second = now;
-            admitted = 0;
+        if (count == 0 || nowNanos - startNanos >= intervalNanos) {
+            startNanos = nowNanos;
+            count = 0;
         }
-        return ++admitted <= PER_SECOND;
+        return ++count <= lines;
     }
 }

@@ -80,12 +80,9 @@ public final class MemoryBudget {
     /// Returns how much to reserve for a message whose length is declared but whose body has not arrived. Reserving
     /// in advance lets an admitted request complete; the cap keeps a false length from taking the whole budget.
     public long upfrontBytes(long declaredBytes) {
-        return capToLimit(4 * declaredBytes) / 4;
-    }
-
-    /// Returns `bytes`, or the most that one reservation can have now.
-    public long capToLimit(long bytes) {
-        return bytes <= share.guaranteedBytes() ? bytes : Math.min(bytes, share.limitBytes());
+        return declaredBytes <= share.guaranteedBytes() / 4
+                ? declaredBytes
+                : Math.min(declaredBytes, share.limitBytes() / 4);
     }
 
     /// Opens the account of one connection.

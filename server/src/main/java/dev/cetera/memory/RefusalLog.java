@@ -1,22 +1,22 @@
 package dev.cetera.memory;
 
 import dev.cetera.logs.Log;
+import dev.cetera.logs.WarningLimit;
 import java.nio.file.Path;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 
 /// Counts the refusals of one memory limit and logs at most one of them in ten seconds, because clients can cause any
 /// number. Thread-safe.
 public final class RefusalLog {
     private static final Log LOG = Log.of("etcdserver");
-    private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final String subject;
     private final String remedy;
     private final LongSupplier nanoClock;
     private final AtomicLong count = new AtomicLong();
-    private final AtomicLong nextLineNanos;
+    private final WarningLimit warnings = new WarningLimit(1, 10);
 
     /// @param subject what uses the memory
     /// @param remedy what an operator can do besides enlarging the heap
@@ -24,39 +24,31 @@ public final class RefusalLog {
         this.subject = subject;
         this.remedy = remedy;
         this.nanoClock = nanoClock;
-        this.nextLineNanos = new AtomicLong(nanoClock.getAsLong());
     }
 
     public void recordRefusal(long usedBytes, long limitBytes) {
-        long total = count.incrementAndGet();
-        if (tryStartLine()) {
-            LOG.warning("refused a request for lack of memory: " + subject + " use " + usedBytes + " of " + limitBytes
-                    + " bytes (" + total + " refused since the start); " + remedy + ", or raise -Xmx");
-        }
+        record(total -> "refused a request for lack of memory: " + subject + " use " + usedBytes + " of " + limitBytes
+                + " bytes (" + total + " refused since the start); " + remedy + ", or raise -Xmx");
     }
 
     /// Records that a client was ended by its [StallClock].
     public void recordStall() {
-        long total = count.incrementAndGet();
-        if (tryStartLine()) {
-            LOG.warning("ended a stalled client to free its " + subject + " (" + total
-                    + " ended or refused since the start); find the client that has stopped reading or sending");
-        }
+        record(total -> "ended a stalled client to free its " + subject + " (" + total
+                + " ended or refused since the start); find the client that is paused or very slow");
     }
 
     /// Records a refusal that a larger heap would not prevent, because the disk of `directory` is full.
     public void recordDiskFull(Path directory) {
-        long total = count.incrementAndGet();
-        if (tryStartLine()) {
-            LOG.warning("refused a request because " + directory + " is out of disk space (" + total
-                    + " refused since the start); free space on that disk");
-        }
+        record(total -> "refused a request because " + directory + " is out of disk space (" + total
+                + " refused since the start); free space on that disk");
     }
 
-    private boolean tryStartLine() {
-        long now = nanoClock.getAsLong();
-        long lineNanos = nextLineNanos.get();
-        return now - lineNanos >= 0 && nextLineNanos.compareAndSet(lineNanos, now + INTERVAL_NANOS);
+    /// Records a refusal with its own message, which is given the total.
+    public void record(LongFunction<String> message) {
+        long total = count.incrementAndGet();
+        if (warnings.admit(nanoClock.getAsLong())) {
+            LOG.warning(message.apply(total));
+        }
     }
 
     public long count() {

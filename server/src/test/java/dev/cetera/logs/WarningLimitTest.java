@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class WarningLimitTest {
     @Test
     void admitsTheFirstHundredWarningsOfEachSecond() {
-        var limit = new WarningLimit();
+        var limit = new WarningLimit(100, 1);
 
         var admittedMillis = LongStream.range(0, 3_000).filter(millis -> limit.admit(millis * 1_000_000));
 

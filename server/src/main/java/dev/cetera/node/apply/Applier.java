@@ -11,6 +11,7 @@ import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.MembershipRefusal;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.logs.Log;
+import dev.cetera.logs.WarningLimit;
 import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
@@ -133,9 +134,6 @@ public final class Applier implements Loop.BatchHandler<Applier.Task> {
     /// The number of pending changes that triggers a backend commit. Matches etcd's default batch limit.
     private static final int COMMIT_AT_CHANGES = 10_000;
 
-    /// The minimum interval between log messages about failed requests, because a client can cause any number of them.
-    private static final long REFUSAL_LOG_INTERVAL_NANOS = 1_000_000_000L;
-
     /// How long a client waits for a request that spills to disk, instead of the request timeout.
     private static final long SPILL_TIMEOUT_NANOS = 3_600_000_000_000L;
 
@@ -185,7 +183,7 @@ public final class Applier implements Loop.BatchHandler<Applier.Task> {
     /// The latest term whose first entry has been applied.
     private long lastStartedTerm;
 
-    private long nextRefusalLogNanos;
+    private final WarningLimit refusalWarnings = new WarningLimit(1, 1);
 
     public Applier(
             NodeEnvironment environment,
@@ -224,7 +222,6 @@ public final class Applier implements Loop.BatchHandler<Applier.Task> {
         this.commitAtBytes = environment.logLimits().pendingBytes() / 4;
         this.snapshotIndex = snapshot.index();
         state.term = snapshot.term();
-        this.nextRefusalLogNanos = environment.time().nanos();
         this.confState = snapshot.conf();
         this.releases = releases;
         this.hasDiverged = hasDiverged;
@@ -343,8 +340,7 @@ public final class Applier implements Loop.BatchHandler<Applier.Task> {
                 slowRequests.logSlowApply(elapsedNanos, entry, result);
             }
             var refusal = SlowRequestLogger.refusal(result);
-            if (refusal != null && startNanos - nextRefusalLogNanos >= 0) {
-                nextRefusalLogNanos = startNanos + REFUSAL_LOG_INTERVAL_NANOS;
+            if (refusal != null && refusalWarnings.admit(startNanos)) {
                 SlowRequestLogger.logFailedApply(elapsedNanos, entry, refusal);
             }
             if (result instanceof ApplyResult.Compacting compacting) {

@@ -171,8 +171,7 @@ public final class Committer implements Loop.BatchHandler<Committer.Task> {
         this.backend = opened.machine().backend();
         this.store = opened.machine().store();
         this.scrubber = new Scrubber(store, backend, environment.time().nanos());
-        this.readerEvictor = new ReaderEvictor(
-                opened.machine(), config.maxRequestBytes(), environment.time().nanos());
+        this.readerEvictor = new ReaderEvictor(opened.machine(), config.maxRequestBytes());
         this.snapshots = opened.snapshots();
         this.receivedDatabases = receivedDatabases;
         this.wal = opened.wal();

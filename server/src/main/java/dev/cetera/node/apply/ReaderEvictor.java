@@ -3,24 +3,22 @@ package dev.cetera.node.apply;
 import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.logs.Log;
+import dev.cetera.logs.WarningLimit;
 import dev.cetera.mvcc.ReaderLimits;
-import java.util.concurrent.TimeUnit;
 
 /// Evicts the readers that hold too much of the store. It logs at most one of them in ten seconds, because clients can
 /// cause any number. Confined to the committer.
 final class ReaderEvictor {
     private static final Log LOG = Log.of("mvcc");
-    private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final StateMachine machine;
     private final long maxRequestBytes;
+    private final WarningLimit warnings = new WarningLimit(1, 10);
     private long evictedCount;
-    private long nextLogNanos;
 
-    ReaderEvictor(StateMachine machine, long maxRequestBytes, long nowNanos) {
+    ReaderEvictor(StateMachine machine, long maxRequestBytes) {
         this.maxRequestBytes = maxRequestBytes;
         this.machine = machine;
-        this.nextLogNanos = nowNanos;
     }
 
     void run(long nowNanos) {
@@ -30,8 +28,7 @@ final class ReaderEvictor {
                 : machine.quota().limitBytes() - maxRequestBytes;
         var errors = machine.store().pins().enforce(ReaderLimits.forQuota(quotaBytes));
         evictedCount += errors.size();
-        if (!errors.isEmpty() && nowNanos - nextLogNanos >= 0) {
-            nextLogNanos = nowNanos + LOG_INTERVAL_NANOS;
+        if (!errors.isEmpty() && warnings.admit(nowNanos)) {
             LOG.warning(errors.getFirst() + " (" + evictedCount + " readers ended since the start)");
         }
     }

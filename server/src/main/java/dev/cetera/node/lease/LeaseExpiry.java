@@ -7,6 +7,7 @@ import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
 import dev.cetera.apply.Alarms;
 import dev.cetera.lease.Lessor;
 import dev.cetera.logs.Log;
+import dev.cetera.logs.WarningLimit;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.Outcome;
@@ -15,7 +16,6 @@ import dev.cetera.node.raft.Proposer;
 import java.util.HexFormat;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 
 /// Proposes the revocation of leases that have expired by the leader's clock.
 ///
@@ -29,10 +29,6 @@ public final class LeaseExpiry {
     /// The maximum number of revocations in flight.
     private static final int MAX_REVOKING = 1_000;
 
-    /// The minimum interval between log messages about failed revocations. While this member is behind, every
-    /// revocation fails on every check.
-    private static final long FAILURE_LOG_INTERVAL_NANOS = 1_000_000_000L;
-
     private static final Log LOG = Log.of("etcdserver");
 
     private final Lessor lessor;
@@ -40,7 +36,7 @@ public final class LeaseExpiry {
     private final Proposer proposer;
     private final TimeSource time;
     private final Metrics metrics;
-    private final AtomicLong nextFailureLogNanos;
+    private final WarningLimit failureWarnings = new WarningLimit(1, 1);
 
     /// Expired leases whose revocation is in flight.
     private final Set<Long> revoking = ConcurrentHashMap.newKeySet();
@@ -54,7 +50,6 @@ public final class LeaseExpiry {
         this.proposer = proposer;
         this.time = time;
         this.metrics = metrics;
-        this.nextFailureLogNanos = new AtomicLong(time.nanos());
     }
 
     /// Records that this member has become the lease primary in a new term.
@@ -106,9 +101,8 @@ public final class LeaseExpiry {
     }
 
     private void logFailure(long leaseId, Refusal refusal) {
-        long now = time.nanos();
-        long next = nextFailureLogNanos.get();
-        if (now - next >= 0 && nextFailureLogNanos.compareAndSet(next, now + FAILURE_LOG_INTERVAL_NANOS)) {
+        // While this member is behind, every revocation fails on every check.
+        if (failureWarnings.admit(time.nanos())) {
             LOG.warning("failed to revoke " + HexFormat.of().toHexDigits(leaseId) + " (\"" + refusal.text() + "\")");
         }
     }

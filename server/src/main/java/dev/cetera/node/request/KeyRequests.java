@@ -51,7 +51,7 @@ final class KeyRequests {
     private final TimeSource time;
     private final Metrics metrics;
     private final SlowRequestLogger slowRequests;
-    private final WarningLimit slowReadWarnings = new WarningLimit();
+    private final WarningLimit slowReadWarnings = new WarningLimit(100, 1);
 
     KeyRequests(
             StateMachine machine,

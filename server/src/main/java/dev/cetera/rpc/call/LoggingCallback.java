@@ -34,7 +34,7 @@ record LoggingCallback<A>(ClientRequest clientRequest, long slowNanos, Callback<
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSSSSSSSS xx zzz", Locale.ROOT);
     private static final DateTimeFormatter TIMESTAMP =
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSSXX", Locale.ROOT);
-    private static final WarningLimit WARNINGS = new WarningLimit();
+    private static final WarningLimit WARNINGS = new WarningLimit(100, 1);
 
     /// Returns the callback itself if nothing can be logged.
     static <A> Callback<A> of(ClientRequest request, long slowNanos, Callback<A> callback) {

@@ -5,7 +5,6 @@ import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.heap.HeapPool;
 import dev.cetera.heap.HeapShare;
 import dev.cetera.heap.HeapSize;
-import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.memory.RefusalLog;
 import dev.cetera.rpc.DirectConnection.Frames;
@@ -17,9 +16,6 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// Bounds the memory of all watchers, and of the events that clients have not read yet. Thread-safe.
 public final class WatchMemory {
-    private static final Log LOG = Log.of("etcdserver");
-    private static final long LOG_INTERVAL_NANOS = 10_000_000_000L;
-
     private final HeapShare watcherShare;
     private final HeapShare eventShare;
     private final long eventLimitBytes;
@@ -27,10 +23,6 @@ public final class WatchMemory {
     private final RefusalLog watcherRefusals;
     private final RefusalLog eventRefusals;
     private final AtomicLong eventBytes = new AtomicLong();
-    private final AtomicLong oversizedRevisions = new AtomicLong();
-    private final TimeSource time;
-    /// Confined to the dispatcher thread.
-    private long nextLogNanos;
 
     /// The number of unsent responses that contain each large array, by identity. Streams share these arrays, so each
     /// counts once.
@@ -41,7 +33,6 @@ public final class WatchMemory {
         this.eventShare = plan.newShare(Budget.EVENTS);
         this.eventLimitBytes = plan.bytes(Budget.UNREAD_EVENTS);
         this.counters = counters;
-        this.time = time;
         this.watcherRefusals = new RefusalLog("watchers", "create fewer", time::nanos);
         this.eventRefusals = new RefusalLog("unread watch events", "find the clients that do not read", time::nanos);
     }
@@ -111,14 +102,9 @@ public final class WatchMemory {
 
     /// Records that a watch was canceled because one revision does not fit in a message.
     void revisionTooLarge(long revision, long limitBytes) {
-        long total = oversizedRevisions.incrementAndGet();
-        long now = time.nanos();
-        if (total == 1 || now - nextLogNanos >= 0) {
-            nextLogNanos = now + LOG_INTERVAL_NANOS;
-            LOG.warning("canceled a watch: its events of revision " + revision + " exceed the message limit of "
-                    + limitBytes + " bytes (" + total + " canceled since the start); watch with fragments, or delete"
-                    + " fewer keys at once");
-        }
+        eventRefusals.record(total -> "canceled a watch: its events of revision " + revision
+                + " exceed the message limit of " + limitBytes + " bytes (" + total
+                + " canceled since the start); watch with fragments, or delete fewer keys at once");
     }
 
     public long watcherLimitBytes() {
@@ -139,6 +125,6 @@ public final class WatchMemory {
 
     /// Returns the number of streams that were reset, and of watches that were canceled, for their events.
     public long evictions() {
-        return eventRefusals.count() + oversizedRevisions.get();
+        return eventRefusals.count();
     }
 }

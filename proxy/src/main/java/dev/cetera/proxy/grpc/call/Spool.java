@@ -10,6 +10,7 @@ import dev.cetera.heap.HeapPlan;
 import dev.cetera.heap.HeapPool;
 import dev.cetera.heap.HeapShare;
 import dev.cetera.logs.Log;
+import dev.cetera.logs.WarningLimit;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -34,8 +35,6 @@ public final class Spool implements MessageSpool {
     /// How long a finished response waits for its marshaller, which a canceled call never runs.
     private static final long CLAIM_TIMEOUT_SECONDS = 60;
 
-    private static final long LOG_INTERVAL_NANOS = SECONDS.toNanos(10);
-
     private static final Log LOG = Log.of("proxy/grpcproxy");
     private static final AtomicLong NEXT_ID = new AtomicLong();
     private static final Map<Long, Payload> UNCLAIMED = new ConcurrentHashMap<>();
@@ -45,8 +44,8 @@ public final class Spool implements MessageSpool {
     private final HeapShare heapShare;
     private final AtomicLong fileBytes = new AtomicLong();
     private final AtomicLong heapBytes = new AtomicLong();
-    private final AtomicLong nextFallbackLineNanos = new AtomicLong(System.nanoTime());
-    private final AtomicLong nextRefusalLineNanos = new AtomicLong(System.nanoTime());
+    private final WarningLimit fallbackWarnings = new WarningLimit(1, 10);
+    private final WarningLimit refusalWarnings = new WarningLimit(1, 10);
 
     /// Creates an empty file that has no name.
     interface FileFactory {
@@ -131,10 +130,10 @@ public final class Spool implements MessageSpool {
     ByteBuffer allocateHeap(int bytes, IOException fileFailure) throws IOException {
         if (!heapShare.allows(heapBytes.addAndGet(bytes))) {
             releaseHeap(bytes);
-            warn(nextRefusalLineNanos, "refusing it for lack of memory", bytes, fileFailure);
+            warn(refusalWarnings, "refusing it for lack of memory", bytes, fileFailure);
             throw new IOException("neither the proxy's temporary directory nor its heap has space", fileFailure);
         }
-        warn(nextFallbackLineNanos, "holding it in memory", bytes, fileFailure);
+        warn(fallbackWarnings, "holding it in memory", bytes, fileFailure);
         return ByteBuffer.allocate(bytes);
     }
 
@@ -142,10 +141,8 @@ public final class Spool implements MessageSpool {
         heapBytes.addAndGet(-bytes);
     }
 
-    private static void warn(AtomicLong nextLineNanos, String result, int bytes, IOException cause) {
-        long now = System.nanoTime();
-        long lineNanos = nextLineNanos.get();
-        if (now - lineNanos >= 0 && nextLineNanos.compareAndSet(lineNanos, now + LOG_INTERVAL_NANOS)) {
+    private static void warn(WarningLimit limit, String result, int bytes, IOException cause) {
+        if (limit.admit(System.nanoTime())) {
             LOG.warning("cannot spool a response of " + bytes + " bytes (" + cause + "); " + result
                     + "; set TMPDIR to a writable directory with free space, or find the clients that do not read");
         }
