@@ -5,6 +5,7 @@ import dev.cetera.client.Client;
 import dev.cetera.client.ClosedException;
 import dev.cetera.client.CompactedException;
 import dev.cetera.client.EtcdException;
+import dev.cetera.client.HistoryChangedException;
 import dev.cetera.client.WatchOption;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.CommandLine;
@@ -112,12 +113,27 @@ public final class WatchCommand {
     private static void runWatch(
             Session session, Client client, WatchArguments arguments, AtomicInteger progressRequests)
             throws CommandException, InterruptedException {
+        runWatch(
+                session, client, arguments, progressRequests, arguments.option().startRevision());
+    }
+
+    private static void runWatch(
+            Session session,
+            Client client,
+            WatchArguments arguments,
+            AtomicInteger progressRequests,
+            long startRevision)
+            throws CommandException, InterruptedException {
         int servedRequests = progressRequests.get();
-        try (var batches =
-                client.watch().open(arguments.keys(), arguments.option().withProgress())) {
+        long nextRevision = startRevision;
+        try (var batches = client.watch()
+                .open(
+                        arguments.keys(),
+                        arguments.option().withStartRevision(startRevision).withProgress())) {
             while (batches.hasNext()) {
                 var batch = batches.next();
                 if (!batch.isProgress()) {
+                    nextRevision = batch.events().getLast().revision() + 1;
                     printAndExec(session, ProtoMessages.watch(batch), arguments.exec());
                 } else if (arguments.option().progress() == WatchOption.Progress.TOLD
                         || servedRequests < progressRequests.get()) {
@@ -126,6 +142,16 @@ public final class WatchCommand {
                     session.print(KeyPrinter.watch(ProtoMessages.watch(batch)));
                 }
             }
+        } catch (HistoryChangedException e) {
+            // etcdctl does not notice, and goes on.
+            session.warn(e.text());
+            long firstNew = e.compactRevision() + 1;
+            runWatch(
+                    session,
+                    client,
+                    arguments,
+                    progressRequests,
+                    nextRevision == 0 ? firstNew : Math.min(nextRevision, firstNew));
         } catch (ClosedException e) {
             // The program is exiting for another reason, which is reported separately.
             return;
