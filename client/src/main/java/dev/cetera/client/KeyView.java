@@ -6,6 +6,7 @@ import dev.cetera.client.transport.ChainedFuture;
 import dev.cetera.client.transport.ReadOnlyFuture;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -16,6 +17,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// A local cache of a key range, listed once and then kept current by a watch. Reads send no request and may be
@@ -30,6 +32,9 @@ public final class KeyView implements AutoCloseable {
 
     /// A view above one page is compared with the store only after an interruption that is long enough for a restore.
     private static final Duration MIN_RESTORE_TIME = Duration.ofSeconds(1);
+
+    /// The size of all values up to which they are compared too, and not only their revisions.
+    private static final int MAX_COMPARED_BYTES = 256 << 10;
 
     private final KV kv;
     private final Watch watch;
@@ -69,7 +74,7 @@ public final class KeyView implements AutoCloseable {
     static KeyView open(KV kv, Watch watch, KeyRange keys) {
         var view = new KeyView(kv, watch, keys);
         try {
-            view.applyListing(CallInvoker.await(view.list(0)));
+            view.applyListing(CallInvoker.await(view.list(0, GetOption.DEFAULTS)));
         } catch (RuntimeException e) {
             view.close();
             throw e;
@@ -117,7 +122,7 @@ public final class KeyView implements AutoCloseable {
         }
     }
 
-    /// Returns whether the view follows the store. It does not while its watch reconnects, while it is compared with
+    /// Returns whether the view follows the store. It does not while its watch connects, while it is compared with
     /// the store or listed again, and after it has ended.
     public boolean isCurrent() {
         lock.lock();
@@ -190,19 +195,19 @@ public final class KeyView implements AutoCloseable {
     }
 
     /// @param atRevision 0 for the latest, which is also listed if the store lacks the given one
-    private CompletableFuture<Listing> list(long atRevision) {
+    private CompletableFuture<Listing> list(long atRevision, GetOption form) {
         var result = new ChainedFuture<Listing>();
-        list(keys, new Listing(new TreeMap<>(), atRevision), result);
+        list(keys, form, new Listing(new TreeMap<>(), atRevision), result);
         return result;
     }
 
     /// Lists the range page by page at the revision of the first page, and stops if the view is closed.
-    private void list(KeyRange remainingKeys, Listing partial, ChainedFuture<Listing> result) {
+    private void list(KeyRange remainingKeys, GetOption form, Listing partial, ChainedFuture<Listing> result) {
         if (isClosed()) {
             result.fail(new CanceledException(EtcdException.Fate.NOT_APPLIED));
             return;
         }
-        var option = GetOption.DEFAULTS.withRevision(partial.revision).withLimit(PAGE_SIZE);
+        var option = form.withRevision(partial.revision).withLimit(PAGE_SIZE);
         result.then(
                 kv.async().get(Op.get(remainingKeys, option)),
                 page -> {
@@ -213,7 +218,7 @@ public final class KeyView implements AutoCloseable {
                             partial.revision == 0 ? page.header().revision() : partial.revision,
                             partial.clusterId == 0 ? page.header().clusterId() : partial.clusterId);
                     if (page.more() && !page.kvs().isEmpty()) {
-                        list(new KeyRange(kvs.lastKey().next(), keys.end()), listing, result);
+                        list(new KeyRange(kvs.lastKey().next(), keys.end()), form, listing, result);
                     } else {
                         result.succeed(listing);
                     }
@@ -222,7 +227,7 @@ public final class KeyView implements AutoCloseable {
                     if (failure instanceof RefusedException cause
                             && (cause.is(Refusal.COMPACTED) || cause.is(Refusal.FUTURE_REVISION))) {
                         // A compaction or a restore has removed the revision, so the listing restarts.
-                        list(keys, new Listing(new TreeMap<>(), 0), result);
+                        list(keys, form, new Listing(new TreeMap<>(), 0), result);
                     } else {
                         result.fail(failure);
                     }
@@ -260,7 +265,7 @@ public final class KeyView implements AutoCloseable {
 
     /// Lists the range again after a compaction. Retries until it succeeds, is rejected, or the view is closed.
     private void relist() {
-        var listing = list(0);
+        var listing = list(0, GetOption.DEFAULTS);
         var unused = listing.whenComplete(
                 (ignored, failure) -> SerialExecutor.runLoggingErrors(() -> handleRelisting(listing)));
     }
@@ -364,23 +369,36 @@ public final class KeyView implements AutoCloseable {
                 mustCompareAgain = false;
                 var expected = all();
                 long atRevision = revision();
-                watch.schedule(
-                        () -> {
-                            var unused = list(atRevision)
-                                    .whenComplete((listing, failure) -> onCompared(
-                                            failure == null
-                                                    && expected.equals(List.copyOf(listing.content.values()))
-                                                    && listing.revision >= atRevision,
-                                            failure));
-                        },
-                        Duration.ZERO);
+                watch.schedule(() -> compare(expected, atRevision), Duration.ZERO);
             });
         }
 
-        private void onCompared(boolean isEqual, @Nullable Throwable failure) {
-            if (failure instanceof EtcdException cause && cause.mayPass()) {
-                watch.schedule(this::compare, RELIST_DELAY);
-            } else if (!isEqual) {
+        private void compare(List<KeyValue> expected, long atRevision) {
+            boolean withValues = expected.stream()
+                            .mapToLong(pair -> pair.value().content().size())
+                            .sum()
+                    <= MAX_COMPARED_BYTES;
+            Function<Collection<KeyValue>, List<?>> compared = pairs -> withValues
+                    ? List.copyOf(pairs)
+                    : pairs.stream()
+                            .map(pair -> List.of(pair.key(), pair.modRevision(), pair.version()))
+                            .toList();
+            var unused = list(atRevision, withValues ? GetOption.DEFAULTS : GetOption.DEFAULTS.withKeysOnly())
+                    .whenComplete((listing, failure) -> {
+                        if (failure instanceof EtcdException cause && cause.mayPass()) {
+                            watch.schedule(this::compare, MIN_RESTORE_TIME);
+                        } else {
+                            // A comparison that cannot be made is no reason to give up a working watch.
+                            onCompared(failure == null
+                                    && (listing.revision < atRevision
+                                            || !compared.apply(expected)
+                                                    .equals(compared.apply(listing.content.values()))));
+                        }
+                    });
+        }
+
+        private void onCompared(boolean differs) {
+            if (differs) {
                 restart(true);
             } else {
                 whileCurrent(() -> {
