@@ -28,7 +28,7 @@ public final class PersistentKey implements AutoCloseable {
     private final Key key;
     private final Value value;
     private final Duration ttl;
-    private final KeyView view;
+    private volatile KeyView view;
     private volatile Session session;
     private volatile boolean closed;
 
@@ -74,6 +74,7 @@ public final class PersistentKey implements AutoCloseable {
     public boolean exists() {
         var current = session;
         return current.isAlive()
+                && !view.ended().isDone()
                 && view.get(key).filter(kv -> kv.lease() == current.leaseId()).isPresent();
     }
 
@@ -98,6 +99,9 @@ public final class PersistentKey implements AutoCloseable {
 
     /// An abandoned write may attach the key to an old lease. That lease ends, and the view then lacks the key.
     private void restore() {
+        if (view.ended().isDone()) {
+            view = client.view(KeyRange.of(key));
+        }
         if (!session.isAlive()) {
             session.orphan(); // a revocation would delete a key that may have survived
             session = Session.open(client, ttl);
@@ -105,6 +109,7 @@ public final class PersistentKey implements AutoCloseable {
         }
         var put = Op.put(key, value, PutOption.DEFAULTS.withLease(session.leaseId()));
         if (closed) {
+            view.close();
             discard(session);
         } else if (!isAttached || view.size() == 0) {
             var txn = isAttached ? Txn.when(Compare.missing(key)) : Txn.when();
