@@ -16,4 +16,9 @@ public final class HistoryChangedException extends CompactedException {
     public static HistoryChangedException ofOtherCluster(Header header) {
         return new HistoryChangedException("its ID is now " + Long.toHexString(header.clusterId()), header);
     }
+
+    /// Creates an instance for a linearizable read that has returned a lower revision than an earlier one.
+    public static HistoryChangedException ofLowerRevision(Header header) {
+        return new HistoryChangedException("its revision has fallen to " + header.revision(), header);
+    }
 }

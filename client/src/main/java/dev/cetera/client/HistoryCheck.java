@@ -51,6 +51,15 @@ final class HistoryCheck {
         }
     }
 
+    /// A proxy keeps its streams when the cluster changes, so every header can be the first of another one.
+    boolean isOtherCluster(Header header) {
+        return header.clusterId() != 0 && newest.clusterId() != 0 && header.clusterId() != newest.clusterId();
+    }
+
+    boolean isContinuedBy(Header header) {
+        return !isOtherCluster(header) && header.revision() >= newest.revision();
+    }
+
     void clear() {
         newest = Header.NONE;
         newestPut = null;
@@ -61,7 +70,7 @@ final class HistoryCheck {
     /// @param key a key that the client may read
     /// @param onChange called now or later if the history has changed, possibly twice
     void verify(Header header, Key key, Consumer<HistoryChangedException> onChange) {
-        if (header.clusterId() != 0 && newest.clusterId() != 0 && header.clusterId() != newest.clusterId()) {
+        if (isOtherCluster(header)) {
             clear();
             onChange.accept(HistoryChangedException.ofOtherCluster(header));
             return;

@@ -115,6 +115,7 @@ final class KeepAliveManager {
 
     private KeepAlive register(KeptLease lease, Header header) {
         serial.execute(() -> {
+            lease.isOfKnownHistory = history.isContinuedBy(header);
             leases.add(lease);
             if (tickTask == null) {
                 history.record(header);
@@ -157,6 +158,7 @@ final class KeepAliveManager {
         }
         if (leases.isEmpty()) {
             history.clear();
+            failedCall = null;
             if (tickTask != null) {
                 tickTask.cancel(false);
                 tickTask = null;
@@ -239,16 +241,14 @@ final class KeepAliveManager {
                 calls.redirectable().open(LeaseGrpc.getLeaseKeepAliveMethod(), failedCall, this);
 
         boolean isOpen;
-        private long openedNanos;
+        private final boolean isResumed = failedCall != null;
         private boolean hasResponded;
 
         @Override
         public void onOpen(StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> opened, String endpoint) {
             opened.request(MAX_IN_FLIGHT);
-            long now = System.nanoTime();
             serial.execute(() -> {
                 isOpen = true;
-                openedNanos = now;
                 renewDue();
             });
         }
@@ -270,15 +270,17 @@ final class KeepAliveManager {
             backoffNanos = INITIAL_BACKOFF_NANOS;
             lastFailure = null;
             var header = Protos.header(response.getHeader());
-            if (!hasResponded) {
-                var earlier = leases.stream()
-                        .filter(lease -> lease.startNanos - openedNanos < 0)
-                        .toList();
+            if (!hasResponded || history.isOtherCluster(header)) {
+                var earlier =
+                        leases.stream().filter(lease -> lease.isOfKnownHistory).toList();
                 history.verify(
                         header,
                         PROBE_KEY,
                         cause -> earlier.forEach(
                                 lease -> lease.notifyListener(listener -> listener.onHistoryChanged(cause))));
+                if (isResumed) {
+                    leases.forEach(lease -> lease.notifyListener(listener -> listener.onResumed(lease.leaseId())));
+                }
                 hasResponded = true;
             }
             history.record(header);

@@ -40,6 +40,9 @@ final class KeptLease implements KeepAlive {
     /// The number of streams that a member has ended at this lease since its last renewal.
     int rejections;
 
+    /// False until the first renewal if the grant may already be from another history than the earlier leases.
+    boolean isOfKnownHistory;
+
     KeptLease(
             long id,
             long startNanos,
@@ -63,6 +66,7 @@ final class KeptLease implements KeepAlive {
         isRiskReported = false;
         inFlight = false;
         rejections = 0;
+        isOfKnownHistory = true;
     }
 
     long remainingNanos(long now) {

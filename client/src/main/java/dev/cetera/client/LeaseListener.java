@@ -9,6 +9,9 @@ public interface LeaseListener {
     /// Called when half of the TTL has passed without a renewal. [#onRenewed] or [#onLost] follows.
     default void onAtRisk() {}
 
+    /// Called when renewals continue on a new stream, after the earlier one has failed.
+    default void onResumed(long leaseId) {}
+
     /// Called if the cluster turns out to have been restored with this lease. It is still renewed, but its keys may be
     /// gone.
     default void onHistoryChanged(HistoryChangedException cause) {}

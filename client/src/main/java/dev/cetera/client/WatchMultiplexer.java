@@ -180,7 +180,7 @@ final class WatchMultiplexer {
     private void message(WatchResponse response) {
         backoffNanos = INITIAL_BACKOFF_NANOS;
         var header = Protos.header(response.getHeader());
-        if (!hasStreamResponded) {
+        if (!hasStreamResponded || history.isOtherCluster(header)) {
             verifyHistory(header);
             hasStreamResponded = true;
         }

@@ -5,6 +5,7 @@ import dev.cetera.client.CanceledException;
 import dev.cetera.client.Client;
 import dev.cetera.client.DeadlineException;
 import dev.cetera.client.EtcdException;
+import dev.cetera.client.HistoryChangedException;
 import dev.cetera.client.KeepAlive;
 import dev.cetera.client.LeaseListener;
 import dev.cetera.client.RefusedException;
@@ -48,7 +49,7 @@ public final class Session implements AutoCloseable {
         this.monitor = new SessionMonitor(client);
         this.lease = keepAlive.apply(monitor);
         this.waiterLeases = new WaiterLeasePool(client, ttl, monitor, this::markLost);
-        monitor.start(this::state, this::markLost);
+        monitor.start(this::state, waiterLeases::verifyHeldKey, this::markLost);
         var unused = lease.lost().thenAccept(this::markLost);
     }
 
@@ -126,6 +127,9 @@ public final class Session implements AutoCloseable {
     /// `lost` may wait for the expiry.
     private void markLost(EtcdException cause) {
         if (isLossReported.compareAndSet(false, true)) {
+            if (cause instanceof HistoryChangedException) {
+                lease.close(); // its keys would otherwise block other clients
+            }
             waiterLeases.orphan();
             monitor.publish(State.LOST);
             lost.completeInternal(cause);

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /// Turns the callbacks of a session's leases into changes of its state. Each listener has its own queue, so a slow one
@@ -21,6 +22,7 @@ final class SessionMonitor implements LeaseListener {
     private final List<Subscriber> subscribers = new ArrayList<>();
     private final CompletableFuture<EtcdException> historyChanged = new CompletableFuture<>();
     private Supplier<Session.State> currentState = () -> Session.State.RENEWING;
+    private volatile LongConsumer onResumed = id -> {};
     private Session.State published = Session.State.RENEWING;
 
     private final class Subscriber {
@@ -57,9 +59,11 @@ final class SessionMonitor implements LeaseListener {
         this.client = client;
     }
 
+    /// @param verifyKey called with the ID of each lease whose renewals have moved to a new stream
     /// @param onLost called if a restore may have removed the session's keys
-    synchronized void start(Supplier<Session.State> state, Consumer<EtcdException> onLost) {
+    synchronized void start(Supplier<Session.State> state, LongConsumer verifyKey, Consumer<EtcdException> onLost) {
         currentState = state;
+        onResumed = verifyKey;
         var unused = historyChanged.thenAccept(onLost);
     }
 
@@ -93,6 +97,11 @@ final class SessionMonitor implements LeaseListener {
         if (published == Session.State.AT_RISK) {
             publish(currentState.get());
         }
+    }
+
+    @Override
+    public void onResumed(long leaseId) {
+        onResumed.accept(leaseId);
     }
 
     @Override

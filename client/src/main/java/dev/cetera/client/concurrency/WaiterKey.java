@@ -147,6 +147,7 @@ final class WaiterKey {
         if (response.first().filter(kv -> kv.createRevision() == createRevision).isEmpty() || !isAlive()) {
             throw new ClientException(ClientException.Reason.LOCK_LOST);
         }
+        session.waiterLeases().heldKeys.put(leaseId(), this);
     }
 
     private Optional<Predecessor> findPredecessor(KeyRange blockingKeys, SessionDeadline deadline) {
@@ -201,6 +202,7 @@ final class WaiterKey {
         if (!hasLeft.compareAndSet(false, true)) {
             return;
         }
+        session.waiterLeases().heldKeys.remove(leaseId());
         if (putInDoubt) {
             await(session.waiterLeases().revokeAsync(lease));
             return;
@@ -221,6 +223,7 @@ final class WaiterKey {
     /// Leaves the queue in the background, for callers that cannot block, such as an interrupted thread.
     void leaveAsync() {
         if (hasLeft.compareAndSet(false, true)) {
+            session.waiterLeases().heldKeys.remove(leaseId());
             var unused = session.waiterLeases().revokeAsync(lease);
         }
     }

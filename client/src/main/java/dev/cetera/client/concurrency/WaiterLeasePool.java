@@ -6,13 +6,17 @@ import dev.cetera.client.ClientException;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.KeepAlive;
 import dev.cetera.client.LeaseListener;
+import dev.cetera.client.Op;
+import dev.cetera.client.Txn;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +37,10 @@ final class WaiterLeasePool {
     private final Duration ttl;
     private final LeaseListener listener;
     private final Consumer<EtcdException> onLost;
+
+    /// The keys of the locks and leaderships that are held, by lease ID.
+    final Map<Long, WaiterKey> heldKeys = new ConcurrentHashMap<>();
+
     private final ReentrantLock lock = new ReentrantLock();
 
     @GuardedBy("lock")
@@ -125,6 +133,29 @@ final class WaiterLeasePool {
         } finally {
             lock.unlock();
         }
+    }
+
+    /// Loses the session if the key that a lease holds is gone. A restore can keep the lease, the cluster ID and a
+    /// rising revision, so nothing else shows that.
+    void verifyHeldKey(long leaseId) {
+        var held = heldKeys.get(leaseId);
+        if (held == null || !held.isAlive()) {
+            return;
+        }
+        var unused = client.kv()
+                .within(REQUEST_TIMEOUT)
+                .async()
+                .commit(Txn.when(held.existsCondition()).then(Op.get(held.key())))
+                .whenComplete((response, failure) -> {
+                    if (failure instanceof EtcdException cause && cause.mayPass()) {
+                        client.later(() -> verifyHeldKey(leaseId), RETRY_DELAY);
+                    } else if (failure == null
+                            && !response.succeeded()
+                            && held.equals(heldKeys.get(leaseId))
+                            && held.isAlive()) {
+                        onLost.accept(new ClientException(ClientException.Reason.LOCK_LOST));
+                    }
+                });
     }
 
     /// Returns whether any lease in use is at risk.

@@ -1,6 +1,5 @@
 package dev.cetera.client.mirror;
 
-import dev.cetera.api.Refusal;
 import dev.cetera.client.Client;
 import dev.cetera.client.GetOption;
 import dev.cetera.client.GetResponse;
@@ -77,18 +76,18 @@ public final class Mirror {
         return client.watch().open(keys, option);
     }
 
-    /// Fails as a future revision if a restore has removed the mirror's.
     private void requireSameHistory() {
+        Header header;
         try {
-            requireSameCluster(client.kv()
-                    .get(
-                            KeyRange.of(keys.key()),
-                            GetOption.DEFAULTS.withCountOnly().withRevision(revision))
-                    .header());
+            header = client.kv()
+                    .get(KeyRange.of(keys.key()), GetOption.DEFAULTS.withCountOnly())
+                    .header();
         } catch (RefusedException e) {
-            if (e instanceof HistoryChangedException || e.is(Refusal.FUTURE_REVISION)) {
-                throw e; // the watch reports or outlasts the other errors
-            }
+            return; // the watch reports the error, or outlasts it
+        }
+        requireSameCluster(header);
+        if (header.revision() < revision) {
+            throw HistoryChangedException.ofLowerRevision(header);
         }
     }
 

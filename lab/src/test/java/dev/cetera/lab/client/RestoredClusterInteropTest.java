@@ -9,6 +9,7 @@ import dev.cetera.client.HistoryChangedException;
 import dev.cetera.client.KeyRange;
 import dev.cetera.client.Value;
 import dev.cetera.client.concurrency.Election;
+import dev.cetera.client.concurrency.Mutex;
 import dev.cetera.client.concurrency.Session;
 import dev.cetera.client.leasing.Leasing;
 import dev.cetera.client.mirror.Mirror;
@@ -22,6 +23,7 @@ import dev.cetera.testkit.Await;
 import dev.cetera.testkit.TestScope;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -94,12 +96,24 @@ class RestoredClusterInteropTest {
                 () -> naming.addresses("service").size() == 1 && registration.exists());
         Await.await("the leadership has ended", TIMEOUT, () -> !leadership.isAlive());
         assertThatThrownBy(() -> changes.forEachRemaining(_ -> {})).isInstanceOf(HistoryChangedException.class);
-        assertThatThrownBy(mirror::changes).hasMessageContaining("future revision");
+        assertThatThrownBy(mirror::changes).isInstanceOf(HistoryChangedException.class);
         assertThatThrownBy(() -> ordered.get("config/mode")).isInstanceOf(ClientException.class);
         registration.close();
         Await.await(
                 "the address is gone",
                 TIMEOUT,
                 () -> naming.addresses("service").isEmpty());
+    }
+
+    /// The lease, the cluster ID and the revision do not show the loss, as after a restore with `--bump-revision`.
+    @Test
+    void lockIsLostIfItsKeyIsGoneAfterAReconnection() throws Exception {
+        var member = scope.closing(Member.create(scope.directory(), "solo")).start(Program.etcd("3.7"));
+        var client = scope.closing(Client.connect(member.endpoint()));
+        var session = Session.open(client, Duration.ofSeconds(30));
+        client.kv().delete(new Mutex(session, "m").lock().key());
+        member.kill();
+        member.start(member.program());
+        assertThat(session.lost()).succeedsWithin(TIMEOUT).isInstanceOf(ClientException.class);
     }
 }
