@@ -69,8 +69,8 @@ public final class LeadershipHandover {
         hasRun = true;
     }
 
-    /// Keeps the quorum of two voters for the rest of the timeout, after this member has disconnected its clients. They
-    /// can then reach the other member and renew their leases before the outage. etcd waits as long for open streams.
+    /// Keeps the quorum of two voters for the rest of the timeout, once the clients are disconnected. They can
+    /// then renew their leases at the other member before the outage. etcd waits as long for open streams.
     public void lingerForQuorum(long elapsedNanos) throws InterruptedException {
         var voters = state.membership().members().stream()
                 .filter(member -> !member.learner())
