@@ -709,6 +709,9 @@ class WatchTest {
 
     @Test
     void endThatNoListenerHandlesIsLogged() throws Exception {
+        getClass()
+                .getModule()
+                .addReads(ModuleLayer.boot().findModule("java.logging").orElseThrow());
         var logger = java.util.logging.Logger.getLogger("dev.cetera.client");
         var lines = new CopyOnWriteArrayList<String>();
         logger.setFilter(line -> !lines.add(line.getMessage()));
