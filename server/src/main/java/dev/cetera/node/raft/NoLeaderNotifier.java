@@ -48,7 +48,8 @@ public final class NoLeaderNotifier {
     public void tick(long nowNanos) {
         boolean isDue = nowNanos - checkedNanos >= intervalNanos;
         if (isDue) {
-            checkedNanos = nowNanos - (nowNanos - checkedNanos) % intervalNanos;
+            // Keeps the phase, but does not make up for checks that a pause has missed.
+            checkedNanos = nowNanos - checkedNanos < 2 * intervalNanos ? checkedNanos + intervalNanos : nowNanos;
         }
         if (status.get().leader() != 0) {
             failedChecks = 0;
