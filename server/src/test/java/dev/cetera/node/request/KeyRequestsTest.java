@@ -186,9 +186,8 @@ class KeyRequestsTest {
         return chunk.values.getFirst().size();
     }
 
-    /// An open stream keeps the backend from reusing pages, and holds the memory of its sort.
     @Test
-    void streamedRangeIsClosedWhenClientReadsTooSlowly() throws Exception {
+    void streamedRangeLastsUntilItIsClosed() throws Exception {
         try (var member = SteppedEngine.started(new FakeDisk(1))) {
             for (int i = 0; i < 5; i++) {
                 member.put("key" + i, "v".repeat(100_000));
@@ -209,10 +208,10 @@ class KeyRequestsTest {
             assertThat(streams)
                     .hasSize(2)
                     .allSatisfy(stream -> assertThat(nextChunkSize(stream)).isEqualTo(1));
-            member.advanceTime(601_000); // 500 kB may take two seconds more than ten minutes
+            member.advanceTime(700_000);
             assertThat(streams)
                     .allSatisfy(stream -> assertThat(nextChunkSize(stream)).isEqualTo(1));
-            member.advanceTime(2_000);
+            streams.forEach(StreamedRange::close);
             assertThat(streams)
                     .allSatisfy(stream -> assertThat(nextChunkSize(stream)).isZero());
             assertThat(member.engine.machine().responseBudget().reservedBytes()).isZero();

@@ -136,7 +136,8 @@ final class LongReadsTest {
         node.snapshot(download);
         try (var log = new LogLines("mvcc")) {
             overwriteAll(10_000);
-            assertThat(log.lines).anyMatch(line -> line.contains("ended a range: slow readers hold backend pages"));
+            assertThat(log.lines)
+                    .anyMatch(line -> line.contains("ended a snapshot download: slow readers hold backend pages"));
         }
 
         assertThat(member.engine.machine().alarms().list()).isEmpty();
