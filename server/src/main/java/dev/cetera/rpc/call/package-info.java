@@ -5,7 +5,7 @@
 /// from the event loop.
 ///
 /// Range responses are written from their stored bytes ([RangeEncoder]). Large ones are sent in chunks as the client
-/// reads ([StreamedResponseEncoder]), and [StreamIdleTimeout] limits how long a stalled client can pin the store.
+/// reads ([StreamedResponseEncoder]).
 @NullMarked
 package dev.cetera.rpc.call;
 
