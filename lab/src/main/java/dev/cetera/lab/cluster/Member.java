@@ -179,6 +179,12 @@ public final class Member implements AutoCloseable {
         return requireProcess().pid();
     }
 
+    /// Returns the ID of the process that was started last, or 0. Thread-safe.
+    long lastPid() {
+        Process current = process;
+        return current == null ? 0 : current.pid();
+    }
+
     /// Returns whether the process is running.
     public boolean isAlive() {
         Process current = process;

@@ -1,5 +1,6 @@
 package dev.cetera.lab.cluster;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthenticateRequest;
@@ -41,10 +42,18 @@ public final class RawConnection implements AutoCloseable {
     private static final int MAX_IN_FLIGHT = 512;
     private static final int PAGE_SIZE = 5000;
 
+    private final Member member;
     private final ManagedChannel channel;
+
+    /// The process of the member to which the channel may be connected.
+    @GuardedBy("this")
+    private long pid;
+
     private volatile @Nullable Function<Duration, String> maintenanceLogin;
 
     public RawConnection(Member member) {
+        this.member = member;
+        this.pid = member.lastPid();
         URI endpoint = URI.create(member.endpoint());
         ClusterTls clusterTls = member.tls();
         var builder = NettyChannelBuilder.forAddress(endpoint.getHost(), endpoint.getPort())
@@ -52,7 +61,13 @@ public final class RawConnection implements AutoCloseable {
         this.channel = (clusterTls == null ? builder.usePlaintext() : builder.sslContext(clusterTls.forGrpc())).build();
     }
 
-    public ManagedChannel channel() {
+    /// Returns the channel. After a restart of the member it uses a new connection, because gRPC's event loops may not
+    /// have noticed the end of the old one: all tests share them.
+    public synchronized ManagedChannel channel() {
+        if (pid != member.lastPid()) {
+            pid = member.lastPid();
+            channel.enterIdle();
+        }
         return channel;
     }
 
@@ -68,7 +83,7 @@ public final class RawConnection implements AutoCloseable {
                 .setName(user)
                 .setPassword(password)
                 .build();
-        maintenanceLogin = deadline -> AuthGrpc.newBlockingStub(voter.channel)
+        maintenanceLogin = deadline -> AuthGrpc.newBlockingStub(voter.channel())
                 .withDeadlineAfter(deadline)
                 .authenticate(request)
                 .getToken();
@@ -98,7 +113,7 @@ public final class RawConnection implements AutoCloseable {
     }
 
     private ManagedChannel channelWithoutBackoff() {
-        channel.resetConnectBackoff();
+        channel().resetConnectBackoff();
         return channel;
     }
 
@@ -122,7 +137,7 @@ public final class RawConnection implements AutoCloseable {
 
     /// Sends `count` puts concurrently and returns when all are acknowledged.
     public void putAll(long count, LongFunction<PutRequest> request) throws InterruptedException {
-        var kv = KVGrpc.newStub(channel);
+        var kv = KVGrpc.newStub(channel());
         var permits = new Semaphore(MAX_IN_FLIGHT);
         var failure = new AtomicReference<@Nullable Throwable>();
         for (long i = 0; i < count && failure.get() == null; i++) {
@@ -154,7 +169,7 @@ public final class RawConnection implements AutoCloseable {
 
     /// Returns the HashKV response for the current revision, which covers the retained history.
     public HashKVResponse hash() {
-        return MaintenanceGrpc.newBlockingStub(channel).hashKV(HashKVRequest.getDefaultInstance());
+        return MaintenanceGrpc.newBlockingStub(channel()).hashKV(HashKVRequest.getDefaultInstance());
     }
 
     @Override
