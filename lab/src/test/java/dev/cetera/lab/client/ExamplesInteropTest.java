@@ -33,6 +33,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /// Maven gets a local repository of its own, so no Cetera artifact reaches the user's. Its other entries are links to
 /// the user's, which saves the downloads.
 @Tag("interop")
+@Tag("release")
 @Order(4)
 class ExamplesInteropTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();

@@ -38,6 +38,7 @@ import org.openqa.selenium.Keys;
 /// Chromium uses every view and makes every change of `ceteractl console`, on three members with mutual TLS and
 /// authentication.
 @Tag("interop")
+@Tag("release")
 @Order(5)
 class ConsoleInteropTest {
     private static final String MARKUP = "<img src=x onerror=alert(1)>";

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// When each alert starts and ends. [ChartMonitoringInteropTest] has the jobs that never had a target.
 @Tag("interop")
+@Tag("release")
 class AlertDurationInteropTest {
     @RegisterExtension
     final TestScope scope = new TestScope();

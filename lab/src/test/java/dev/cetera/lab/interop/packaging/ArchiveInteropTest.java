@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// The archive, unpacked into a read-only directory whose path has a space, and run by a user without privileges or a
 /// writable `/tmp`.
 @Tag("interop")
+@Tag("release")
 @Order(1)
 class ArchiveInteropTest {
     private static final String HOME = "/opt/read only/cetera";

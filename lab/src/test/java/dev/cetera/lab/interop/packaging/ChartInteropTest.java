@@ -26,6 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// The Helm chart: linted, installed through a real kube-apiserver, and run as three containers with what it renders.
 /// [ChartOperationsInteropTest] runs it under controllers.
 @Tag("interop")
+@Tag("release")
 class ChartInteropTest {
     private static final String TLS = "--set=tls.client.secretName=client,tls.peer.secretName=peer";
     private static final String OPTIONS = "--set=serviceMonitor.enabled=true,serviceMonitor.labels.team=a"

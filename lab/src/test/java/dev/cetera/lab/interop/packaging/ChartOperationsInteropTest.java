@@ -33,6 +33,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// Installs, scales, repairs and restores releases with Helm alone, under Kubernetes' own controllers. The pods are
 /// real processes of a [Kubelet].
 @Tag("interop")
+@Tag("release")
 class ChartOperationsInteropTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final String WAIT_FLAGS = " --wait --timeout=" + TIMEOUT.toSeconds() + "s";

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// The Debian package, installed beside `etcd-server`. systemd checks the units but does not run them: [#START_UNIT]
 /// applies their user, variables and command.
 @Tag("interop")
+@Tag("release")
 class DebianInteropTest {
     private static final String START_UNIT = """
             shopt -s nullglob

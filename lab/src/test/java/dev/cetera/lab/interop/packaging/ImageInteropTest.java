@@ -21,6 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// The OCI image, by itself and with the commands of kubeadm's manifest and of the Compose file.
 @Tag("interop")
+@Tag("release")
 class ImageInteropTest {
     private static final long LIMIT_BYTES = 256 << 20;
 

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// Runs the same scripts with the archive's programs and with those of etcd 3.7, in unusual process environments.
 @Tag("interop")
+@Tag("release")
 @Order(1)
 class ProcessEnvironmentInteropTest {
     /// Runs `$2` in a new directory with the programs in `$1`, and prints both of its outputs and its exit code.
