@@ -94,6 +94,12 @@ final class CheckCommand implements Callable<Integer> {
     @Option(names = "--paths", split = ",", description = "Of: ${COMPLETION-CANDIDATES} (default: all).")
     private Set<Route.PathKind> paths = EnumSet.allOf(Route.PathKind.class);
 
+    @Option(
+            names = "--all-routes",
+            description =
+                    "Runs each client on each path, which needs more CPU. Leaving out any client or path implies it.")
+    private boolean allRoutes;
+
     @Override
     public Integer call() throws InterruptedException, ExecutionException {
         if (parallel < 1 || runs < 1 || !seeds.stream().allMatch(range -> range.matches("\\d{1,6}(-\\d{1,6})?"))) {
@@ -101,12 +107,16 @@ final class CheckCommand implements Callable<Integer> {
             return 2;
         }
         var program = Program.named(cetera).savingCpu();
+        boolean isCrossProduct = allRoutes
+                || clients.size() < Route.ClientKind.values().length
+                || paths.size() < Route.PathKind.values().length;
         var comparisons = new LinkedHashMap<Integer, Comparison>();
         for (int seed : selectedSeeds().toArray()) {
             var scenario = withOverrides(Scenarios.of(seed));
-            var routes = scenario.routes().stream()
-                    .filter(route -> clients.contains(route.client()) && paths.contains(route.path()))
-                    .toList();
+            var routes = (isCrossProduct ? scenario.routes() : scenario.coveringRoutes())
+                    .stream()
+                            .filter(route -> clients.contains(route.client()) && paths.contains(route.path()))
+                            .toList();
             if (!scenario.isValid() || routes.isEmpty()) {
                 System.err.println("seed " + seed + " is incompatible with the options: " + scenario);
                 return 2;

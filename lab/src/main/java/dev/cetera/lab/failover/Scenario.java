@@ -1,9 +1,12 @@
 package dev.cetera.lab.failover;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 
-/// A cluster and a fault. Every [Route] that the scenario supports takes part in it. Immutable.
+/// A cluster and a fault. Immutable.
 record Scenario(int voters, Variant variant, Auth auth, Tokens tokens, MemberFault fault, Length length) {
     enum Variant {
         PLAIN,
@@ -69,8 +72,26 @@ record Scenario(int voters, Variant variant, Auth auth, Tokens tokens, MemberFau
         return List.of(voters, variant, auth, tokens, fault, length);
     }
 
+    /// Returns every route that the scenario supports.
     List<Route> routes() {
         return Route.ALL.stream().filter(this::supports).toList();
+    }
+
+    /// Returns a few routes that have each client and each path. Scenarios differ in how they pair these.
+    @SuppressWarnings("EnumOrdinal") // any consecutive numbering would do
+    List<Route> coveringRoutes() {
+        var candidates = new ArrayList<>(routes());
+        candidates.sort(Comparator.comparingInt(route -> Math.floorMod(
+                route.client().ordinal() - route.path().ordinal() - fault.ordinal() - 2 * auth.ordinal(),
+                Route.ClientKind.values().length)));
+        var covered = new HashSet<Object>();
+        var chosen = new ArrayList<Route>();
+        for (var route : candidates) {
+            if (covered.addAll(List.of(route.client(), route.path()))) {
+                chosen.add(route);
+            }
+        }
+        return chosen;
     }
 
     private boolean supports(Route route) {

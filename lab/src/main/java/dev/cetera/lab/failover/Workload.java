@@ -128,7 +128,7 @@ final class Workload implements AutoCloseable {
             var path = application.route.path();
             var subject = Application.name(application.route.callSubject(), application.requireLeader);
             int count = path.isGrpcProxy()
-                    ? (application.requireLeader ? 3 : 1)
+                    ? Math.ceilDiv(3, countLike(application))
                     : paths.endpoints(path).size();
             for (int i = 0; i < count; i++) {
                 calls.add(new PendingCall(
@@ -137,6 +137,14 @@ final class Workload implements AutoCloseable {
                         CompletableFuture.supplyAsync(() -> application.call(call), tasks)));
             }
         }
+    }
+
+    /// Counts the applications with the same path and the same requirement of a leader.
+    private int countLike(Application application) {
+        return (int) applications.stream()
+                .filter(other -> other.route.path() == application.route.path()
+                        && other.requireLeader == application.requireLeader)
+                .count();
     }
 
     /// Lets the applications recover from a fault that has ended, and records their outcomes.

@@ -9,20 +9,21 @@ import dev.cetera.lab.failover.Scenario.Variant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ScenariosTest {
     @Test
     void setCoversEveryPairOfCompatibleValues() {
-        var missing = pairs(Scenarios.ALL);
-        missing.removeAll(pairs(Scenarios.COVERING_SET));
+        var missing = pairs(Scenarios.ALL, Scenario::routes);
+        missing.removeAll(pairs(Scenarios.COVERING_SET, Scenario::coveringRoutes));
         assertThat(missing).isEmpty();
     }
 
     @Test
     void everyValueOccurs() {
-        assertThat(pairs(Scenarios.COVERING_SET).stream()
+        assertThat(pairs(Scenarios.COVERING_SET, Scenario::coveringRoutes).stream()
                         .flatMap(List::stream)
                         .distinct()
                         .toList())
@@ -44,11 +45,11 @@ class ScenariosTest {
         assertThat(Scenarios.COVERING_SET).hasSize(MemberFault.values().length * Auth.values().length);
     }
 
-    private static Set<List<Object>> pairs(List<Scenario> scenarios) {
+    private static Set<List<Object>> pairs(List<Scenario> scenarios, Function<Scenario, List<Route>> routes) {
         var pairs = new HashSet<List<Object>>();
         for (var scenario : scenarios) {
             var values = new HashSet<>(scenario.values());
-            for (var route : scenario.routes()) {
+            for (var route : routes.apply(scenario)) {
                 pairs.add(List.of(route.client(), route.path()));
                 values.addAll(List.of(route.client(), route.path()));
             }
