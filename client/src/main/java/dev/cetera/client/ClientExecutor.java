@@ -35,8 +35,7 @@ record ClientExecutor(Executor pool, Executor delayedExecutor) implements Execut
     }
 
     /// Lets each thread of the pool end as soon as it is idle. Tasks still run, because closing a client fails its
-    /// calls
-    /// and notifies their listeners.
+    /// calls and notifies their listeners.
     void release() {
         if (pool instanceof ThreadPoolExecutor threadPool) {
             threadPool.setKeepAliveTime(0, TimeUnit.NANOSECONDS);

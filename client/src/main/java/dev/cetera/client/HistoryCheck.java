@@ -43,8 +43,7 @@ final class HistoryCheck {
     }
 
     /// @param event the last event of its revision for a watch without a filter, because a transaction can put a key
-    /// and
-    ///     then delete it
+    ///     and then delete it
     void record(WatchEvent event) {
         if (event.isPut() && (newestPut == null || event.revision() > newestPut.modRevision())) {
             newestPut = event.kv();

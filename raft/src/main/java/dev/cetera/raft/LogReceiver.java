@@ -50,8 +50,7 @@ final class LogReceiver {
     }
 
     /// Returns whether an append spans the commit index while the disk is behind it. A leader repeats its probe from
-    /// the
-    /// same index until it gets a response, which waits for the disk. The logs match at a committed entry.
+    /// the same index until it gets a response, which waits for the disk. The logs match at a committed entry.
     private boolean extendsUnsyncedLog(Message.Append append) {
         long committed = log.committed();
         return append.prevIndex() < committed

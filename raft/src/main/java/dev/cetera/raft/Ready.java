@@ -19,8 +19,8 @@ public record Ready(
         List<ReadState> readStates,
         List<Fetch> fetches) {
     /// State to persist, with the votes and acknowledgments that depend on it. The messages in `messagesAfterWrite`
-    /// must not be
-    /// sent until this write *and all earlier ones* are durable. The caller then calls [Raft#onPersisted].
+    /// must not be sent until this write *and all earlier ones* are durable. The caller then calls
+    /// [Raft#onPersisted].
     ///
     /// @param hardState the current hard state, changed or not; it must not survive a crash that loses the entries
     /// @param entries the entries to append; they replace any existing entries from their first index on

@@ -87,8 +87,7 @@ final class FakeMember {
     // Lifecycle
 
     /// Loses all volatile state. The first `keptWrites` outstanding writes reach the disk, and so do the first
-    /// `tornEntries`
-    /// entries of the next one, without its hard state.
+    /// `tornEntries` entries of the next one, without its hard state.
     void crash(int keptWrites, int tornEntries) {
         for (int i = 0; i < keptWrites && !pendingWrites.isEmpty(); i++) {
             persist(pendingWrites.removeFirst());

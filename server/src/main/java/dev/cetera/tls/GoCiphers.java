@@ -57,8 +57,7 @@ final class GoCiphers {
     }
 
     /// Returns the JDK's names of the suites in the given order, or the defaults if `configuredSuites` is empty. Suites
-    /// that
-    /// the runtime lacks or has disabled are omitted.
+    /// that the runtime lacks or has disabled are omitted.
     static List<String> enabledSuites(List<String> configuredSuites, Set<String> supported) throws TlsException {
         check(configuredSuites);
         var names = new ArrayList<String>(configuredSuites);

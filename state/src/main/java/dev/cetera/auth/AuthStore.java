@@ -24,9 +24,8 @@ import org.jspecify.annotations.Nullable;
 /// The users, the roles and whether authentication is enabled. This state is replicated and stored in three buckets.
 ///
 /// Confined to the applier, except for [#current], which reads one volatile field. Changes are applied in log order.
-/// Each
-/// one increments the revision (except [#enable]) and is stored in the same bytes that etcd would store, apart from
-/// password salts. A rejected change has no effect.
+/// Each one increments the revision (except [#enable]) and is stored in the same bytes that etcd would store, apart
+/// from password salts. A rejected change has no effect.
 public final class AuthStore {
     /// The auth buckets.
     public enum Table {

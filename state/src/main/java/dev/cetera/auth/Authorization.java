@@ -21,10 +21,9 @@ import org.jspecify.annotations.Nullable;
 /// Each check returns the error, or null if the request is permitted. Immutable.
 ///
 /// There are two levels. [#atAdmission] is the check at admission: it covers everything that a request could modify or
-/// reveal,
-/// at every depth, in both branches of a transaction. [#atApply] is the check at apply time, on which all members must
-/// agree, so it omits the checks that the [ApplyRules] omit. It always checks a transaction's top-level ranges, as the
-/// proposer does in every release.
+/// reveal, at every depth, in both branches of a transaction. [#atApply] is the check at apply time, on which all
+/// members must agree, so it omits the checks that the [ApplyRules] omit. It always checks a transaction's top-level
+/// ranges, as the proposer does in every release.
 public final class Authorization {
     /// Looks up the keys attached to leases, in key order.
     @FunctionalInterface

@@ -287,8 +287,7 @@ public final class KeyIndex {
     }
 
     /// Switches to the latest runs, and drops the memtables that they contain. The previous runs are released only
-    /// after
-    /// `publish` has run, so that readers always find a snapshot that they can retain.
+    /// after `publish` has run, so that readers always find a snapshot that they can retain.
     ///
     /// @return whether anything changed
     public boolean refresh(Runnable publish) {

@@ -4,8 +4,7 @@ package dev.cetera.lease;
 /// Immutable.
 ///
 /// @param spreadThreshold the number of leases from which expiries are spread; fewer than can be revoked in a second
-/// cause
-///     no pileup
+///     cause no pileup
 /// @param maxExpiriesPerSecond the maximum number of expiries scheduled within one second
 /// @param checkpointIntervalSeconds the interval between checkpoints; shorter leases get none
 /// @param persistCheckpoints whether checkpoints are stored in the backend at every cluster version

@@ -9,8 +9,7 @@ import dev.cetera.index.IndexLimits;
 /// @param compactionBatchRevisions the number of revisions that a [Compaction] scans in one step, which is one bolt
 ///     transaction of a few milliseconds
 /// @param compactionBatchBytes the bytes that one step scans and rewrites, since a bolt transaction keeps modified
-/// leaves in
-///     memory, including their values
+///     leaves in memory, including their values
 /// @param inlineRangeBytes the size up to which a range is served from memory; a larger one is read again in chunks
 /// @param maxHashedBackendBytes the backend size up to which a compaction computes etcd's hash, which scans the whole
 /// backend

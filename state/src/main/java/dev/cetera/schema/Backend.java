@@ -32,10 +32,9 @@ import org.jspecify.annotations.Nullable;
 /// The bolt file, plus the changes that are applied but not yet committed to it.
 ///
 /// The applier writes to memory, except for a [WriteThrough]. [PendingChanges] collects what the next commit writes,
-/// and `overlay` makes
-/// uncommitted changes readable. A change leaves the overlay once it is committed, and readers check the overlay before
-/// they open a snapshot, so they never miss it. ([Bucket#KEY] has no overlay, because its reader, `mvcc`, keeps its own
-/// tail.)
+/// and `overlay` makes uncommitted changes readable. A change leaves the overlay once it is committed, and readers
+/// check the overlay before they open a snapshot, so they never miss it. ([Bucket#KEY] has no overlay, because its
+/// reader, `mvcc`, keeps its own tail.)
 ///
 /// Locks, in the order of acquisition: `defragmentLock` is held for a whole defragmentation; `commitLock` guards writes
 /// to the file and is held for a whole commit; `swapLock` guards swapping the file and is held only briefly.

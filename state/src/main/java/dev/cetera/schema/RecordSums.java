@@ -46,8 +46,7 @@ public record RecordSums(long plainSum, long weightedSum) {
     }
 
     /// Returns the main revision up to `maxRevision` at which one changed record explains the difference between the
-    /// two sums,
-    /// or -1 if there is none.
+    /// two sums, or -1 if there is none.
     long differingRevision(RecordSums other, long maxRevision) {
         var difference = minus(other);
         if (difference.plainSum == 0) {

@@ -10,8 +10,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /// A backend file received from another member, which will replace the local one ([Backend#replaceWith]). It can be
-/// read
-/// beforehand, so that in-memory state can be rebuilt before the swap. Not thread-safe.
+/// read beforehand, so that in-memory state can be rebuilt before the swap. Not thread-safe.
 public final class Replacement implements Closeable {
     private final Path path;
     private final Bolt bolt;

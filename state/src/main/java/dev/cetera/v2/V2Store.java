@@ -14,8 +14,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The v2 store. Only the applier modifies it; any thread may call the methods of [V2Reader], [#hasExpiredKeys],
-/// [#bytes] and
-/// [#growthBytes]. Readers use the last published [View]. The lock orders new watchers against events.
+/// [#bytes] and [#growthBytes]. Readers use the last published [View]. The lock orders new watchers against events.
 ///
 /// Every successful change increments the index and assigns it to the changed node and to any parent directories that
 /// were created implicitly. A rejected request changes nothing.

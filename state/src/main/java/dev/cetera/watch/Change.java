@@ -10,8 +10,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: the change is immutable, and its two encodings are created lazily and published through volatile fields
 /// (a race creates equal copies). The encoding with the previous value retains memory that [#heapBytes] does not count,
-/// so
-/// it is held weakly and lives only while it is being sent.
+/// so it is held weakly and lives only while it is being sent.
 final class Change {
     private final Event.Type type;
     private final KeyValue kv;

@@ -13,8 +13,7 @@ import dev.cetera.heap.HeapPlan.Budget;
 ///     catches up under continuous writes
 /// @param responseBytes the size above which responses are fragmented for watchers that allow it
 /// @param maxBufferedBytes the most that one round or page holds of previous values and copied events; a revision that
-/// needs
-///     more, or whose changes alone take half of it, is large: it is read for each watcher separately, in parts
+///     needs more, or whose changes alone take half of it, is large: it is read for each watcher separately, in parts
 /// @param progressIntervalNanos the interval between the progress notifications of a stream
 public record WatchLimits(
         int pageRevisions,

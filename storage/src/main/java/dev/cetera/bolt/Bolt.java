@@ -165,8 +165,7 @@ public final class Bolt implements Closeable {
     }
 
     /// Stores a page map if a large file lacks one, so that the next [#open] need not walk the file. The commit
-    /// changes
-    /// no bucket and no annotation.
+    /// changes no bucket and no annotation.
     public void storePageMap() throws IOException {
         try (var tx = write()) {
             if (!pageMap.exists() && newestVersion.meta().bytes() >= pageMapFromBytes) {

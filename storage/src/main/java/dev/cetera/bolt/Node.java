@@ -7,8 +7,7 @@ import java.util.Arrays;
 /// Confined to the transaction.
 abstract sealed class Node implements Elements permits LeafNode, BranchNode {
     /// The ID of the page that this node was read from, or 0 for a new or inline node. `pageCount` is that page's
-    /// length
-    /// in pages.
+    /// length in pages.
     final long pageId;
 
     final int pageCount;

@@ -9,8 +9,7 @@
 /// which the next open learns the free pages without reading the trees.
 ///
 /// A transaction that is too large for memory [writes pages ahead][WriteTx#writeAhead] of its commit. Until the meta
-/// page
-/// is written they are free pages to every reader, and after a crash.
+/// page is written they are free pages to every reader, and after a crash.
 ///
 /// A file with much free space shrinks online ([ShrinkPolicy]) in three steps. Any commit may perform them, and each is
 /// crash-safe on its own:

@@ -19,9 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// A member's write-ahead log, open for writing.
 ///
 /// Confined to the writing thread, except that one other thread may call [#prepareNextSegment], [#releasedSegments],
-/// [#dropPositionsThrough] and
-/// [#purge], and any thread may use the [#reader]. After a failed write or sync the on-disk state is unknown, so all
-/// later writes and syncs fail.
+/// [#dropPositionsThrough] and [#purge], and any thread may use the [#reader]. After a failed write or sync the
+/// on-disk state is unknown, so all later writes and syncs fail.
 public final class Wal implements Closeable {
     /// The member and cluster that own the WAL. Every segment has the same metadata.
     public record Metadata(long nodeId, long clusterId) {}

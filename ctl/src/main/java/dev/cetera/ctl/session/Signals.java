@@ -12,8 +12,7 @@ import java.util.concurrent.TimeUnit;
 /// with its own code; the JVM forces the exit only if that takes too long.
 ///
 /// While no instance is open, a signal [ends the process immediately][#restoreDefaultAction]. Confined to the thread
-/// that runs
-/// the command; instances are closed in reverse order of opening.
+/// that runs the command; instances are closed in reverse order of opening.
 public final class Signals implements AutoCloseable {
     private static final long GRACE_PERIOD_SECONDS = 10;
 

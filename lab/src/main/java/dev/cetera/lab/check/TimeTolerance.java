@@ -9,11 +9,9 @@ import java.util.List;
 /// @param maxClockDrift the maximum relative clock drift in either direction; 0.01 is 1%
 /// @param overdueNanos how long a lease may outlive its deadline while the leader is stable
 /// @param electionWindows the intervals in which a new leader may have taken over and reset every lease to its full
-/// TTL,
-///     ordered by start time
+///     TTL, ordered by start time
 /// @param caughtUpSinceNanos the time from which every member has all writes acknowledged a second earlier;
-/// [Operation#NEVER]
-///     if that cannot be guaranteed for all members
+///     [Operation#NEVER] if that cannot be guaranteed for all members
 public record TimeTolerance(
         double maxClockDrift, long overdueNanos, List<ElectionWindow> electionWindows, long caughtUpSinceNanos) {
     /// The time that members need to catch up after the last election window.

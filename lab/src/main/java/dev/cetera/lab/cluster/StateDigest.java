@@ -17,8 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /// @param keysDigest the digest of all keys with their values and revisions
 /// @param keyCount the number of keys
 /// @param historyHash etcd's hash of the history since the last compaction; absent if the member is too old to provide
-/// it
-///     (3.2)
+///     it (3.2)
 public record StateDigest(long revision, String keysDigest, long keyCount, OptionalInt historyHash) {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 

@@ -34,8 +34,7 @@ final class Template {
     }
 
     /// Creates a template. `encoded` must contain the [#startPlaceholder] and [#endPlaceholder] placeholders wherever
-    /// keys belong, and
-    /// those bytes nowhere else.
+    /// keys belong, and those bytes nowhere else.
     static Template of(byte[] encoded, int keySize) {
         return new Template(encoded, keySize);
     }

@@ -156,8 +156,7 @@ final class BackendFlip {
     }
 
     /// Omits the membership rows after a flip in a meta page. The previous commit may have the same index and other
-    /// such
-    /// rows, because older releases rewrite them while they replay the log.
+    /// such rows, because older releases rewrite them while they replay the log.
     private static @Nullable Object normalize(BoltRegions.Kind kind, @Nullable Object result) {
         if (kind != BoltRegions.Kind.META || !(result instanceof ReplicaConsistency.Digest digest)) {
             return result;

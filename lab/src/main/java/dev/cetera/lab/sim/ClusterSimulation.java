@@ -40,8 +40,7 @@ public final class ClusterSimulation {
     private static final int TRACE_TAIL_LINES = 150;
 
     /// How long clients continue after the faults, in one of [#FAULT_FREE_PHASE_ONE_IN] runs. It is nearly as long as
-    /// the fault
-    /// phase, and far more requests complete in it.
+    /// the fault phase, and far more requests complete in it.
     private static final long FAULT_FREE_PHASE = 20 * EventQueue.SECOND;
 
     private static final int FAULT_FREE_PHASE_ONE_IN = 3;

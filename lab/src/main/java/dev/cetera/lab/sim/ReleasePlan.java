@@ -12,8 +12,7 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /// Decides from the seed which release a cluster starts with and how it changes, and makes those changes. Confined to
-/// the
-/// simulation thread.
+/// the simulation thread.
 final class ReleasePlan {
     /// One in this many clusters that support Downgrade is downgraded during the faults.
     private static final int DOWNGRADE_ONE_IN = 3;

@@ -134,8 +134,7 @@ public final class Workload {
     }
 
     /// Passes to `listener` the name of each member that ignores repeated progress requests after [#stop]. By default
-    /// the
-    /// client only switches to another member.
+    /// the client only switches to another member.
     public void onProgressTimeout(Consumer<String> listener) {
         progressTimeoutListener = listener;
     }
@@ -216,9 +215,8 @@ public final class Workload {
     }
 
     /// Returns whether, after [#stopAndDisableAuth], every call has an outcome and every watch is running and has
-    /// received all
-    /// events up to the newest observed revision. Without bookmarks ([Profile.Progress]) the latter cannot be
-    /// verified, so the caller should wait a little longer.
+    /// received all events up to the newest observed revision. Without bookmarks ([Profile.Progress]) the latter
+    /// cannot be verified, so the caller should wait a little longer.
     ///
     /// @throws IllegalStateException if a member sent a response for a watch that was never requested
     public boolean isSettled() {

@@ -136,8 +136,7 @@ public final class Committer implements Loop.BatchHandler<Committer.Task> {
     /// The time at which the last commit found the disk full, or 0 if it succeeded.
     private volatile long commitDiskFullAt;
     /// Like `commitDiskFullAt`, but for the last compaction step. Commits and compactions back off independently,
-    /// because a
-    /// compaction step may fit where a commit does not, and it frees space for the commit.
+    /// because a compaction step may fit where a commit does not, and it frees space for the commit.
     private long compactionDiskFullAt;
 
     /// Like `commitDiskFullAt`, but for the last step of index maintenance.

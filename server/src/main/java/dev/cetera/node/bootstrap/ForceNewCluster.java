@@ -42,8 +42,7 @@ final class ForceNewCluster {
     /// Computes the state of the single-member cluster.
     ///
     /// @param consistentIndex the backend's consistent index; entries up to it are committed even if the WAL's
-    ///     commit
-    ///     index, which is written without a sync, is lower
+    ///     commit index, which is written without a sync, is lower
     /// @param members the membership that the member starts from; not modified
     /// @param membershipIndex the index up to which `members` already reflects the entries
     /// @throws IOException if an entry cannot be decoded

@@ -52,8 +52,7 @@ final class NewCluster {
     }
 
     /// As [#deriveInitialState], for a first start. If the other members report that this member has run before, it has
-    /// lost
-    /// its data, including its votes and acknowledged entries, and must not reuse its ID.
+    /// lost its data, including its votes and acknowledged entries, and must not reuse its ID.
     ///
     /// @throws StartException if the flags are inconsistent or the member has run before
     InitialState bootstrap() throws StartException {

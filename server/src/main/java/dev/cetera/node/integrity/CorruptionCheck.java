@@ -23,8 +23,7 @@ import java.util.function.Supplier;
 
 /// Compares the hash of this member's keys with those of the other members at one revision: once before it serves
 /// clients ([#initialCheck]), and periodically while it is the leader ([#periodicCheck]). The leader can also compare
-/// the hashes
-/// that compactions have computed ([#compactHashCheck]), which needs no scan.
+/// the hashes that compactions have computed ([#compactHashCheck]), which needs no scan.
 ///
 /// Thread-safe: uses atomics and never blocks.
 public final class CorruptionCheck {

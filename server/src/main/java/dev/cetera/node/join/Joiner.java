@@ -152,8 +152,7 @@ public final class Joiner {
     }
 
     /// Returns whether a crash interrupted the creation of the WAL, which then has no vote and no term. Its ID may be
-    /// one
-    /// from `member add`, which a start without this volume has taken since.
+    /// one from `member add`, which a start without this volume has taken since.
     private static boolean isUnfinished(Disk disk, MemberConfig config) {
         try {
             return Wal.readUncommitted(disk, config.effectiveWalDir(), Wal.SnapshotMark.NONE)

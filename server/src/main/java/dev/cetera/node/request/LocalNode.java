@@ -77,8 +77,7 @@ import org.jspecify.annotations.Nullable;
 /// executors. It has no thread or clock of its own, so it works the same in the simulator and in a process.
 ///
 /// Each instance serves one caller. The first acts as the member itself, and [#asCaller] creates the others. The state
-/// that
-/// they share is independent of the caller.
+/// that they share is independent of the caller.
 ///
 /// Thread-safe.
 public final class LocalNode implements Node {

@@ -130,8 +130,7 @@ public final class WalRetention {
     }
 
     /// Returns the disk space that catch-up may use, including the `usedBytes` bytes. It leaves as much space free as
-    /// it
-    /// takes.
+    /// it takes.
     private long limit(long storeBytes, long usedBytes) {
         long configuredBytes = limits.walBytes() > 0 ? limits.walBytes() : Math.max(MIN_DEFAULT_BYTES, storeBytes);
         long availableBytes = Math.min(usableBytes(), Long.MAX_VALUE - usedBytes) + usedBytes;

@@ -8,8 +8,7 @@ import dev.cetera.heap.HeapPlan.Budget;
 ///
 /// @param inflightAppends the maximum unacknowledged appends with entries per follower
 /// @param inboundMessageBytes the maximum bytes of queued peer messages other than proposals; one message of any size
-/// fits
-///     into an empty queue
+///     fits into an empty queue
 /// @param maxCompactionWaitNanos how long compactions may delay a database snapshot that another member needs
 public record NodeLimits(
         int inflightAppends, long inboundMessageBytes, long maxCompactionWaitNanos, StateLimits state) {

@@ -25,8 +25,7 @@ import java.util.function.Consumer;
 /// name lookup to the last byte of the response. The client never offers another protocol.
 ///
 /// Confined to its event loop, except [#execute], [#get] and [#close], which are thread-safe. No method blocks, and
-/// futures
-/// and callbacks complete on the event loop.
+/// futures and callbacks complete on the event loop.
 public final class PeerHttpClient implements AutoCloseable {
     private static final String STOPPING = "the member is stopping";
 
