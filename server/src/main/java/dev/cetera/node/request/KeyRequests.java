@@ -26,6 +26,7 @@ import dev.cetera.mvcc.RangeCursor;
 import dev.cetera.mvcc.Store;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
+import dev.cetera.node.Caller;
 import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.SortMemory;
 import dev.cetera.node.StreamedResponse;
@@ -73,6 +74,10 @@ final class KeyRequests {
     }
 
     void range(Authorizer authorizer, RangeRequest request, Callback<RawRangeResponse> callback) {
+        if (authorizer.caller() instanceof Caller.Unknown) {
+            callback.onError(Refusal.INVALID_TOKEN);
+            return;
+        }
         long startNanos = time.nanos();
         var instrumented = new Callback<RawRangeResponse>() {
             @Override

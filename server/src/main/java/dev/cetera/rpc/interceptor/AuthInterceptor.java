@@ -3,6 +3,7 @@ package dev.cetera.rpc.interceptor;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.node.Availability;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
@@ -142,13 +143,22 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
 
         @Override
         public void onError(Refusal error) {
-            if (authPolicy == AuthPolicy.LENIENT) {
+            if (authPolicy == AuthPolicy.LENIENT || (error == Refusal.INVALID_TOKEN && isRangeAtLearner())) {
                 onSuccess(new Caller.Unknown());
             } else if (error == Refusal.TIMED_OUT && isPending() && !call.isCancelled()) {
                 resolve();
             } else {
                 fail((authPolicy.atRelease(node.release()) == AuthPolicy.RAW ? error.raw() : error).status());
             }
+        }
+
+        /// As in etcd, a learner refuses a linearizable range before its token, so the service decides. After an error
+        /// about its token, a client would log in again, which a learner refuses too.
+        private boolean isRangeAtLearner() {
+            return node.isLearner()
+                    && call.getMethodDescriptor()
+                            .getFullMethodName()
+                            .equals(KVGrpc.getRangeMethod().getFullMethodName());
         }
 
         private synchronized void fail(Status status) {

@@ -5,19 +5,26 @@ import static dev.cetera.lab.interop.mixed.MixedCluster.CETERA;
 import static dev.cetera.rpc.GrpcRequests.learnerAddRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.cetera.api.etcdserverpb.MemberListRequest;
 import dev.cetera.api.etcdserverpb.MemberPromoteRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.interop.Ceteractl;
 import dev.cetera.testkit.TestScope;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
 import java.util.List;
+import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Grows a cluster from one Cetera member to three voters, through a learner of each kind.
 @Tag("interop")
@@ -49,6 +56,38 @@ class LearnerInteropTest {
                     .isEmpty();
         }
         mixed.verify();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"etcd-3.7", "cetera"})
+    void aLearnerRefusesALinearizableRangeBeforeItsToken(String program) throws Exception {
+        var cluster =
+                scope.closing(Cluster.of(scope.directory(), 1, "--strict-reconfig-check=false", "--bcrypt-cost=4"));
+        var voter = cluster.start(List.of(Program.etcd("3.7"))).member(0);
+        cluster.eventually(
+                "the cluster version is 3.7", () -> voter.get("/version").body().contains("\"3.7.0\""));
+        var learner = cluster.addLearner("learner", voter).start(Program.underTest(program));
+        for (var command :
+                List.of("user add root:secret", "role add root", "user grant-role root root", "auth enable")) {
+            Ceteractl.forMember(voter).runOk(command);
+        }
+        var headers = new Metadata();
+        headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), "expired.1");
+        var token = MetadataUtils.newAttachHeadersInterceptor(headers);
+        Function<Boolean, String> errorOfRange =
+                serializable -> String.valueOf(catchThrowable(() -> cluster.connection(learner)
+                        .kv(Cluster.WAIT_TIMEOUT)
+                        .withInterceptors(token)
+                        .range(RangeRequest.newBuilder()
+                                .setKey(copyFromUtf8("key"))
+                                .setSerializable(serializable)
+                                .build())));
+
+        cluster.eventually(
+                "the learner checks tokens",
+                () -> errorOfRange.apply(true).endsWith("UNAUTHENTICATED: etcdserver: invalid auth token"));
+        assertThat(errorOfRange.apply(false))
+                .endsWith("FAILED_PRECONDITION: etcdserver: rpc not supported for learner");
     }
 
     private static Member addAndPromote(MixedCluster mixed, String name, Program program, Member contact)
