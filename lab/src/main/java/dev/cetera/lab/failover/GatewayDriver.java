@@ -102,7 +102,8 @@ final class GatewayDriver implements Driver {
         }
         var response = send(method, body, timeout);
         if (response.statusCode() == 401) {
-            response.body().close();
+            // Closing an unread body would close the connection too.
+            response.body().forEach(_ -> {});
             logIn(timeout);
             response = send(method, body, timeout);
         }

@@ -93,6 +93,9 @@ final class Side {
             // The timeline starts at the exit. etcd closes its listener a request timeout before that, so the balancer
             // has dropped it by now. Only a faster program's calls would meet the time until the next checks.
             haproxy.dropFirstMember();
+        } else if (scenario.fault() == MemberFault.LEADER_KILLED) {
+            // Whether a call at this instant still goes to the dead connection is a race within the client.
+            Thread.sleep(CALL_SPACING);
         }
         faultNanos = System.nanoTime();
         var recoveries = new FutureTask<Map<Route, String>>(
