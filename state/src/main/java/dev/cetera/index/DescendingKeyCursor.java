@@ -41,7 +41,8 @@ public final class DescendingKeyCursor {
             int skipThreshold) {
         this.snapshot = snapshot;
         this.layers = layers;
-        this.cursors = layers.stream().map(Layer::cursor).toArray(LayerCursor[]::new);
+        this.cursors =
+                layers.stream().map(layer -> layer.cursor(Long.MAX_VALUE)).toArray(LayerCursor[]::new);
         this.onKey = new boolean[cursors.length];
         this.first = EntryKey.of(first);
         this.end = end;

@@ -9,7 +9,8 @@ import dev.cetera.heap.HeapPlan.Budget;
 /// @param memTableBytes the size at which a memtable is written to a file; it bounds the work of a restart
 /// @param blockBytes the size of a block in a file, unless one or two keys or their common prefix exceed it
 /// @param mergedEntries the number of entries that one step of a merge reads
-/// @param scannedTombstones the number of consecutive deleted keys after which a scan tries to skip ahead
+/// @param scannedTombstones the number of consecutive deleted keys after which a scan tries to skip ahead, and
+///     the number of keys that it looks ahead in the memtables
 public record IndexLimits(
         int fanout, long memTableBytes, int blockBytes, long cacheBytes, int mergedEntries, int scannedTombstones) {
     /// The memtable in use, and two that wait to be written.

@@ -136,12 +136,29 @@ public final class IndexSnapshot {
     public KeyCursor liveKeys(byte[] first, byte[] end, long revision, int lastSub) {
         return new KeyCursor(
                 this,
-                new MergingCursor(layers(-1, revision)),
+                new MergingCursor(layers(-1, revision), revision),
                 first,
                 end,
                 revision,
                 lastSub,
                 skipThreshold(revision, lastSub));
+    }
+
+    /// Returns false if a run is newer than a memtable, which those of a [staged][StagedRuns] revision may be.
+    boolean areMemTablesNewest() {
+        for (int i = 1; i < olderLayers.length; i++) {
+            if (olderLayers[i - 1] instanceof Run && olderLayers[i] instanceof MemTable.Root) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /// Returns a cursor over the entries of the memtables.
+    MergingCursor memTableEntries() {
+        var layers = layers(-1, Long.MAX_VALUE);
+        layers.removeIf(layer -> layer instanceof Run);
+        return new MergingCursor(layers);
     }
 
     /// Like [#liveKeys(byte[],byte[],long,int)], in descending order.
@@ -156,7 +173,7 @@ public final class IndexSnapshot {
                 Math.max(active.maxRevision(), olderLayers.length == 0 ? -1 : olderLayers[0].maxRevision());
         return revision >= newestRevision && lastSub == Integer.MAX_VALUE
                 ? limits.scannedTombstones()
-                : Integer.MAX_VALUE;
+                : KeyCursor.NO_SKIPPING;
     }
 
     /// Returns a cursor over the newest versions of the keys in `[first, end)`, including tombstones. It has at least

@@ -10,6 +10,12 @@ public final class KeyCursor {
     /// The value of `skipThreshold` for a cursor that also returns deleted keys.
     static final int ALL_KEYS = 0;
 
+    /// The value of `skipThreshold` for a cursor that does not read the newest revision in full.
+    static final int NO_SKIPPING = Integer.MAX_VALUE;
+
+    /// A key is *hot* from a version of this fraction of `skipThreshold` on.
+    private static final int HOT_VERSION_DIVISOR = 16;
+
     private final IndexSnapshot snapshot;
     private final MergingCursor entries;
     private final byte[] first;
@@ -19,6 +25,9 @@ public final class KeyCursor {
     private final int skipThreshold;
     private boolean started;
     private boolean onKey;
+
+    /// The number of keys to return before the next [#skipSupersededVersions].
+    private long keysUntilSkip;
 
     /// @param lastSub the last sub revision of `revision` that it sees
     /// @param skipThreshold the number of consecutive deleted keys after which it tries to skip ahead
@@ -45,10 +54,13 @@ public final class KeyCursor {
             started = true;
             entries.seek(first);
         } else if (onKey) {
-            entries.nextKey();
+            boolean hasSearched = entries.nextKey();
+            if (--keysUntilSkip <= 0 && hasSearched && isInRange(entries) && isHot()) {
+                skipSupersededVersions();
+            }
         }
         onKey = false;
-        for (int deletedCount = 0; isInRange(); ) {
+        for (int deletedCount = 0; isInRange(entries); ) {
             ScanMeter.charge(1);
             if (entries.version().isAfter(revision, lastSub)) {
                 entries.advance(entries.key(), revision, lastSub);
@@ -75,8 +87,34 @@ public final class KeyCursor {
         return entries.version();
     }
 
-    private boolean isInRange() throws IOException {
-        return entries.isValid() && entries.key().compare(end) < 0;
+    private boolean isInRange(EntryCursor cursor) throws IOException {
+        return cursor.isValid() && cursor.key().compare(end) < 0;
+    }
+
+    private boolean isHot() {
+        return skipThreshold != ALL_KEYS
+                && skipThreshold != NO_SKIPPING
+                && version().version() >= skipThreshold / HOT_VERSION_DIVISOR
+                && entries.isInMemory()
+                && snapshot.areMemTablesNewest();
+    }
+
+    /// Looks ahead in the memtables. If these have every live key of that stretch, as its count shows, the runs have
+    /// only old versions there and are skipped. Hot keys would otherwise cost a search in each run.
+    private void skipSupersededVersions() throws IOException {
+        var from = key();
+        var recent = snapshot.memTableEntries();
+        recent.seek(from);
+        int liveCount = 0;
+        for (int i = 0; i < skipThreshold && isInRange(recent); i++, recent.nextKey()) {
+            liveCount += recent.version().tombstone() ? 0 : 1;
+        }
+        var to = (isInRange(recent) ? recent.key() : end).bytes();
+        long count = snapshot.count(from, to, revision).keys();
+        if (count == liveCount) {
+            entries.skipRunsTo(to);
+        }
+        keysUntilSkip = count;
     }
 
     /// Finds the shortest prefix of the current key under which no later key is live, and moves past it. A long stretch

@@ -21,5 +21,7 @@ interface Layer {
     void count(byte @Nullable [] first, byte @Nullable [] end, long revision, KeyCount total) throws IOException;
 
     /// Returns a cursor, which has no position before its first seek.
-    LayerCursor cursor();
+    ///
+    /// @param revision the cursor may omit newer entries while it moves forward
+    LayerCursor cursor(long revision);
 }

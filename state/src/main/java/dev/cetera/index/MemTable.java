@@ -191,7 +191,7 @@ final class MemTable {
         }
 
         @Override
-        public LayerCursor cursor() {
+        public LayerCursor cursor(long revision) {
             return new Cursor(rootNode);
         }
     }
@@ -214,6 +214,11 @@ final class MemTable {
         }
 
         @Override
+        boolean isInMemory() {
+            return true;
+        }
+
+        @Override
         void seek(byte[] target, long main, int sub) {
             path.clear();
             descend(rootNode, target);
@@ -228,8 +233,9 @@ final class MemTable {
         }
 
         @Override
-        void nextKey() {
+        boolean nextKey() {
             moveToList(null);
+            return false;
         }
 
         @Override

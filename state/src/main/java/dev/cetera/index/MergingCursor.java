@@ -1,5 +1,6 @@
 package dev.cetera.index;
 
+import dev.cetera.scan.ScanMeter;
 import java.io.IOException;
 import java.util.List;
 
@@ -12,9 +13,14 @@ final class MergingCursor extends EntryCursor {
     private final LayerCursor[] cursors;
 
     MergingCursor(List<? extends Layer> layers) {
+        this(layers, Long.MAX_VALUE);
+    }
+
+    /// @param revision see [Layer#cursor]
+    MergingCursor(List<? extends Layer> layers, long revision) {
         cursors = new LayerCursor[layers.size()];
         for (int i = 0; i < cursors.length; i++) {
-            cursors[i] = layers.get(i).cursor();
+            cursors[i] = layers.get(i).cursor(revision);
         }
     }
 
@@ -34,14 +40,16 @@ final class MergingCursor extends EntryCursor {
         moveToSmallest();
     }
 
-    /// Moves past all entries of the current key.
-    void nextKey() throws IOException {
+    /// Moves past all entries of the current key. Returns whether that took a search in any layer.
+    boolean nextKey() throws IOException {
         var key = key();
+        boolean hasSearched = false;
         do {
-            cursors[0].nextKey();
+            hasSearched |= cursors[0].nextKey();
             reorder(0);
         } while (cursors[0].isOn(key));
         moveToSmallest();
+        return hasSearched;
     }
 
     /// Like [#seek], but only moves forward, and is cheap for a short distance.
@@ -57,6 +65,23 @@ final class MergingCursor extends EntryCursor {
             }
             reorder(0);
             moveToSmallest();
+        }
+    }
+
+    /// Returns whether the current entry is in a memtable.
+    boolean isInMemory() {
+        return cursors[0].isInMemory();
+    }
+
+    /// Omits the entries of all runs before a key. The current entry must be in a memtable, and stays current.
+    void skipRunsTo(byte[] target) throws IOException {
+        for (int i = cursors.length - 1; i > 0; i--) {
+            if (!cursors[i].isInMemory()
+                    && cursors[i].isBefore(EntryKey.of(target), Long.MAX_VALUE, Integer.MAX_VALUE)) {
+                ScanMeter.charge(ScanMeter.LOOKUP);
+                cursors[i].seek(target);
+            }
+            reorder(i);
         }
     }
 

@@ -183,7 +183,7 @@ final class Run implements Layer {
             return null;
         }
         // The key's older revisions may continue in the next leaf.
-        var cursor = new Cursor();
+        var cursor = new Cursor(Long.MAX_VALUE);
         cursor.seek(key, main, sub);
         return cursor.isValid() && cursor.key().isSameAs(EntryKey.of(key)) ? cursor.version() : null;
     }
@@ -234,8 +234,8 @@ final class Run implements Layer {
     }
 
     @Override
-    public LayerCursor cursor() {
-        return new Cursor();
+    public LayerCursor cursor(long revision) {
+        return new Cursor(revision);
     }
 
     void retain() {
@@ -257,6 +257,9 @@ final class Run implements Layer {
     }
 
     private final class Cursor extends LayerCursor {
+        /// Subtrees with only newer entries are skipped.
+        private final long revision;
+
         /// The blocks from the root to the current leaf, and the position in each.
         private Block[] path = {root};
 
@@ -264,6 +267,15 @@ final class Run implements Layer {
 
         /// In a backward scan, the key of the entry at the position, which precedes the current key; null at the start.
         private @Nullable EntryKey precedingKey;
+
+        Cursor(long revision) {
+            this.revision = revision;
+        }
+
+        @Override
+        boolean isInMemory() {
+            return false;
+        }
 
         @Override
         void seek(byte[] target, long main, int sub) throws IOException {
@@ -330,7 +342,7 @@ final class Run implements Layer {
         }
 
         @Override
-        void nextKey() throws IOException {
+        boolean nextKey() throws IOException {
             int leaf = path.length - 1;
             var current = key();
             int first = positions[leaf];
@@ -342,22 +354,28 @@ final class Run implements Layer {
             if (mayContinue && isOn(current)) {
                 ScanMeter.charge(ScanMeter.LOOKUP);
                 seek(current.bytes(), -1, 0);
+                return true;
             }
+            return false;
         }
 
         /// Loads the entry at the current position, or the first one of the next leaf if this leaf is exhausted.
         private void load(boolean fillCache) throws IOException {
             int leaf = path.length - 1;
             int depth = leaf;
-            while (positions[depth] >= path[depth].count()) {
-                if (depth == 0) {
-                    invalidate();
-                    return;
+            while (depth < leaf || positions[leaf] >= path[leaf].count()) {
+                if (positions[depth] >= path[depth].count()) {
+                    if (depth == 0) {
+                        invalidate();
+                        return;
+                    }
+                    positions[--depth]++;
+                } else if (maxRevision() > revision
+                        && path[depth].child(positions[depth]).minRevision() > revision) {
+                    positions[depth]++;
+                } else {
+                    descend(depth++, fillCache);
                 }
-                positions[--depth]++;
-            }
-            while (depth < leaf) {
-                descend(depth++, fillCache);
             }
             moveTo(Run.this.key(path[leaf], positions[leaf]), path[leaf].version(positions[leaf]));
         }
