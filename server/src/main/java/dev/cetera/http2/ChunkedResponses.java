@@ -117,6 +117,10 @@ final class ChunkedResponses {
         private boolean awaitingChunk;
 
         private int ownPendingChunks;
+
+        /// Whether the socket took the previous chunk at once.
+        private boolean keepsUp;
+
         private boolean finished;
 
         ChunkedResponse(ChannelHandlerContext context, int id, int size, Source source) {
@@ -224,11 +228,15 @@ final class ChunkedResponses {
                 responses.remove(id);
                 end();
             }
-            writer.write(context, id, data).addListener(_ -> {
+            var written = writer.write(context, id, data).addListener(_ -> {
                 unsent.addHeldBytes(-heldBytes);
                 onChunkDone(this);
             });
+            if (keepsUp) {
+                requestNextChunk(); // it is read while this one is flushed
+            }
             connection.flush(context);
+            keepsUp = written.isDone();
             if (isLast) {
                 source.onSent();
             } else {
