@@ -31,8 +31,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /// Streams the backend file in chunks, the last of which is the SHA-256 of all the others. Reads may block on the disk,
-/// so they run on a thread that may block, and only while the client keeps up: no more is buffered than the transport
-/// has asked for. Thread-safe.
+/// so they run on a thread that may block, and only while the client keeps up: at most one chunk is read before
+/// the transport asks for it. Thread-safe.
 final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotResponse> {
     static final int CHUNK_BYTES = 32 * 1024;
 
@@ -166,6 +166,8 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
                         LOG.info("successfully sent database snapshot to client " + activeTransfer.sizeText);
                         durations.observeNanos(System.nanoTime() - activeTransfer.startNanos);
                         end(activeTransfer, Status.OK);
+                    } else {
+                        activeTransfer.readAhead();
                     }
                 }
             } catch (IOException | RuntimeException | Error e) {
@@ -237,6 +239,9 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         private @Nullable String version;
         private boolean finished;
 
+        /// The length of the data in `chunk` that has been hashed and not yet sent.
+        private int unsentLength;
+
         Transfer(SnapshotSource source) {
             this.source = source;
             this.remainingBytes = source.size();
@@ -248,12 +253,24 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
             return finished;
         }
 
-        /// Returns the next response. It aliases a buffer that the next call overwrites, by which time sending
+        /// Returns the next response. It aliases a buffer that the next read overwrites, by which time sending
         /// has copied it.
         SnapshotResponse nextResponse() throws IOException {
             if (remainingBytes == 0) {
                 finished = true;
                 return response(ByteString.copyFrom(digest.digest()));
+            }
+            readAhead();
+            int length = unsentLength;
+            unsentLength = 0;
+            remainingBytes -= length;
+            return response(UnsafeByteOperations.unsafeWrap(chunk, 0, length));
+        }
+
+        /// Reads and hashes the next chunk, unless that is done. The event loop meanwhile writes the previous one.
+        void readAhead() throws IOException {
+            if (unsentLength > 0) {
+                return;
             }
             var buffer = ByteBuffer.wrap(chunk, 0, (int) Math.min(CHUNK_BYTES, remainingBytes));
             while (buffer.hasRemaining()) {
@@ -261,10 +278,8 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
                     throw new EOFException("the snapshot ended " + remainingBytes + " bytes early");
                 }
             }
-            int length = buffer.position();
-            digest.update(chunk, 0, length);
-            remainingBytes -= length;
-            return response(UnsafeByteOperations.unsafeWrap(chunk, 0, length));
+            unsentLength = buffer.position();
+            digest.update(chunk, 0, unsentLength);
         }
 
         private SnapshotResponse response(ByteString blob) throws IOException {
