@@ -152,7 +152,7 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
             }
         }
 
-        /// As in etcd, a learner refuses a linearizable range before its token, so the service decides. After an error
+        /// A learner refuses a linearizable range whatever its token, so the service chooses the error. After one
         /// about its token, a client would log in again, which a learner refuses too.
         private boolean isRangeAtLearner() {
             return node.isLearner()
