@@ -43,9 +43,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// `--cluster-ca` with real processes, by the procedures of the manual.
 @Tag("interop")
 class ClusterCaInteropTest {
-    private static final Program CETERA =
-            Program.underTest().withFlags("--autopilot", "--initial-cluster-release=latest");
-
     /// A busy machine must not cause an election, which may fail a request.
     private static final String ELECTION_TIMEOUT = "--election-timeout=5000";
 
@@ -61,7 +58,12 @@ class ClusterCaInteropTest {
         var s1 = member("s1");
         var s2 = member("s2");
         var goMember = member("go");
-        var cetera = CETERA.withFlags("--cluster-ca-cert-validity=8s", ELECTION_TIMEOUT);
+        var cetera = Program.underTest()
+                .withFlags(
+                        "--autopilot",
+                        "--initial-cluster-release=latest",
+                        "--cluster-ca-cert-validity=8s",
+                        ELECTION_TIMEOUT);
         copyTo(caFile, s1, s2);
         s1.launch(
                 cetera,
