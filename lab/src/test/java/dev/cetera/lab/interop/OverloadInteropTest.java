@@ -186,13 +186,16 @@ class OverloadInteropTest {
             cluster.eventually(
                     "a put succeeds", () -> put(connection, KEY, MEGABYTE).isOk());
         }
+        var streamBytes = budgetMetric(member, "used_bytes", "streams");
         var unreadConnection = scope.closing(new RawConnection(member));
         for (int i = 0; i < 150; i++) {
             watch(unreadConnection, new LinkedBlockingQueue<>(), 1).sendMessage(createRequest(KEY, 1));
         }
         cluster.eventually("streams are reset", () -> refusals(member, "events") > 0);
         unreadConnection.close();
-        // Until then the events hold the pool, and a new watcher would be refused.
+        // Until then the streams and their events hold the pool, and a new watcher would be refused.
+        cluster.eventually(
+                "the streams are released", () -> budgetMetric(member, "used_bytes", "streams") <= streamBytes);
         cluster.eventually("the unread events are released", () -> budgetMetric(member, "used_bytes", "events") == 0);
         stream.sendMessage(createRequest(KEY, 25));
         cluster.eventually(
