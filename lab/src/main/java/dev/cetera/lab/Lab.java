@@ -7,7 +7,6 @@ import dev.cetera.lab.differential.DifferentialCommand;
 import dev.cetera.lab.failover.FailoverCommand;
 import dev.cetera.lab.fuzz.FuzzCommand;
 import dev.cetera.lab.load.BackupLag;
-import dev.cetera.lab.load.Bench;
 import dev.cetera.lab.load.Capacity;
 import dev.cetera.lab.load.CatchUp;
 import dev.cetera.lab.load.Footprint;
@@ -27,7 +26,6 @@ import picocli.CommandLine.Command;
         version = "Cetera lab 0.1.0",
         subcommands = {
             BackupLag.class,
-            Bench.class,
             CampaignCommand.class,
             Capacity.class,
             CatchUp.class,

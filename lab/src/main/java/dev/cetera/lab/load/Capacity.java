@@ -2,6 +2,7 @@ package dev.cetera.lab.load;
 
 import dev.cetera.lab.cluster.Program;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
@@ -36,7 +37,7 @@ public final class Capacity implements Callable<Integer> {
     @Mixin
     private CapacityOptions options = new CapacityOptions();
 
-    private final Progress progress = Progress.onStandardError();
+    private final PrintStream progress = System.err;
 
     public Capacity() {
         this(new ServerOptions());

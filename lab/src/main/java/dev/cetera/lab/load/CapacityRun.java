@@ -95,7 +95,7 @@ final class CapacityRun {
 
     /// The log is about to be deleted with the data.
     private static void printLog(Member exitedMember) {
-        Progress.onStandardError().println("  the log of " + exitedMember.name() + " ends:\n" + exitedMember.logTail());
+        System.err.println("  the log of " + exitedMember.name() + " ends:\n" + exitedMember.logTail());
     }
 
     private void sample(long pid) {

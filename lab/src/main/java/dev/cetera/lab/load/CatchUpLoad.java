@@ -60,7 +60,7 @@ final class CatchUpLoad implements Load {
                 .getRevision();
         try (var scheduler = Meter.newScheduler()) {
             var writeMeter = new Meter(settings.historyRevisions(), scheduler);
-            try (Load puts = Workload.PUT.open(settings, connections, writeMeter)) {
+            try (Load puts = Puts.load(settings, connections, writeMeter)) {
                 puts.start();
                 Await.await(settings.historyRevisions() + " puts are done", WRITE_TIMEOUT, puts::isIdle);
             }

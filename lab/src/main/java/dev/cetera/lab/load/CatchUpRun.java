@@ -13,6 +13,7 @@ import dev.cetera.lab.stats.Figures;
 import dev.cetera.lab.stats.Figures.Better;
 import dev.cetera.lab.stats.Figures.Figure;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -38,7 +39,7 @@ final class CatchUpRun {
     private final Cluster cluster;
     private final Member leader;
     private final Figures figures;
-    private final Progress progress = Progress.onStandardError();
+    private final PrintStream progress = System.err;
 
     CatchUpRun(CatchUpOptions options, FilledStore store, Program program, Cluster cluster, Figures figures) {
         this.options = options;

@@ -2,6 +2,7 @@ package dev.cetera.lab.load;
 
 import dev.cetera.testkit.Await;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.util.List;
 import java.util.function.BiFunction;
 
@@ -13,9 +14,9 @@ final class ConnectionFloods {
     private final List<String> endpoints;
     private final Settings writeSettings;
     private final double seconds;
-    private final Progress progress;
+    private final PrintStream progress;
 
-    ConnectionFloods(List<String> endpoints, Settings writeSettings, double seconds, Progress progress) {
+    ConnectionFloods(List<String> endpoints, Settings writeSettings, double seconds, PrintStream progress) {
         this.endpoints = endpoints;
         this.writeSettings = writeSettings;
         this.seconds = seconds;
@@ -25,9 +26,7 @@ final class ConnectionFloods {
     /// Runs `clients` clients, each of which sends its next put as soon as it gets a response.
     void put(int clients) throws InterruptedException {
         Settings floodSettings = writeSettings.withClients(clients);
-        runLoad(
-                floodSettings.connections(),
-                (connections, meter) -> Workload.PUT.open(floodSettings, connections, meter));
+        runLoad(floodSettings.connections(), (connections, meter) -> Puts.load(floodSettings, connections, meter));
     }
 
     /// Runs `watchers` watchers on one stream, with one key each, while those keys are written.

@@ -1,6 +1,5 @@
 package dev.cetera.lab.load;
 
-import dev.cetera.lab.cluster.ClusterTls;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -29,32 +28,26 @@ final class Connections implements AutoCloseable {
 
     /// Connects in plaintext, on the process's shared event loops.
     Connections(List<String> endpoints, int count) {
-        this(endpoints, count, null, null);
-    }
-
-    /// Connects on the shared event loops, with TLS if the target uses it.
-    static Connections connect(Trial.Target target, int count) {
-        return new Connections(target.endpoints(), count, null, target.tls());
+        this(endpoints, count, null);
     }
 
     /// Connects on a dedicated event loop, so that responses do not queue behind other connections' traffic.
     static Connections withOwnEventLoop(List<String> endpoints, int count) {
         var threadFactory = new DefaultThreadFactory("apart", true);
         return new Connections(
-                endpoints, count, new MultiThreadIoEventLoopGroup(1, threadFactory, NioIoHandler.newFactory()), null);
+                endpoints, count, new MultiThreadIoEventLoopGroup(1, threadFactory, NioIoHandler.newFactory()));
     }
 
-    private Connections(
-            List<String> endpoints, int count, @Nullable EventLoopGroup eventLoops, @Nullable ClusterTls tls) {
+    private Connections(List<String> endpoints, int count, @Nullable EventLoopGroup eventLoops) {
         this.eventLoops = eventLoops;
         for (int i = 0; i < count; i++) {
             String url = endpoints.get(i % endpoints.size());
-            URI endpoint = tls == null ? parse(url) : URI.create(url);
+            URI endpoint = parse(url);
             var builder = NettyChannelBuilder.forAddress(endpoint.getHost(), endpoint.getPort());
             if (eventLoops != null) {
                 builder.eventLoopGroup(eventLoops).channelType(NioSocketChannel.class);
             }
-            channels.add((tls == null ? builder.usePlaintext() : builder.sslContext(tls.forGrpc()))
+            channels.add(builder.usePlaintext()
                     .directExecutor()
                     .disableRetry()
                     .maxInboundMessageSize(MAX_RESPONSE_BYTES)

@@ -16,7 +16,7 @@ final class Dataset {
     Dataset(Settings settings, KeyLayout layout) {
         this.settings = settings;
         this.layout = layout;
-        this.value = Workload.value(settings);
+        this.value = Puts.value(settings);
     }
 
     Settings settings() {

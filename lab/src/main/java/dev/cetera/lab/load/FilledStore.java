@@ -46,7 +46,7 @@ final class FilledStore {
                         ? firstProgram.withFlags("--initial-cluster-release=" + release)
                         : firstProgram,
                 QUOTA_FLAG);
-        var progress = Progress.onStandardError();
+        var progress = System.err;
         long start = System.nanoTime();
         try (var connections = new Connections(List.of(member.endpoint()), 1)) {
             new Fill(dataset, dataset.settings().keys(), connections.channel(0))

@@ -15,6 +15,7 @@ import dev.cetera.lab.stats.Figures.Better;
 import dev.cetera.lab.stats.Figures.Figure;
 import dev.cetera.testkit.Await;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -41,7 +42,7 @@ final class FootprintRun {
     private final Program program;
     private final Member member;
     private final Figures figures;
-    private final Progress progress = Progress.onStandardError();
+    private final PrintStream progress = System.err;
 
     /// Seeds each load differently, so that it does not repeat the keys of the previous one.
     private final SplittableRandom seeds = new SplittableRandom(1);

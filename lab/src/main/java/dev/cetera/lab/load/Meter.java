@@ -15,7 +15,7 @@ import org.HdrHistogram.Recorder;
 
 /// The state that the clients of one load share: the request budget, the latency histogram and the error counts.
 ///
-/// Thread-safe: clients call it from the transport's threads, and the trial from its own.
+/// Thread-safe: clients call it from the transport's threads, and the command from its own.
 final class Meter {
     /// The highest recordable latency. Latencies are recorded with three significant digits.
     static final long MAX_NANOS = TimeUnit.MINUTES.toNanos(10);

@@ -10,6 +10,7 @@ import dev.cetera.lab.stats.Figures.Better;
 import dev.cetera.lab.stats.Figures.Figure;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +37,7 @@ final class Mix {
     private final double seconds;
     private final double warmUpSeconds;
     private final PrintWriter out;
-    private final Progress progress = Progress.onStandardError();
+    private final PrintStream progress = System.err;
     private final List<Program> programs;
     private final Figures figures;
 

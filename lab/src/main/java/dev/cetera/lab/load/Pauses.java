@@ -20,6 +20,7 @@ import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.ClientCalls;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -122,7 +123,7 @@ public final class Pauses implements Callable<Integer> {
     @Mixin
     private MixOptions mixOptions = new MixOptions();
 
-    private final Progress progress = Progress.onStandardError();
+    private final PrintStream progress = System.err;
 
     public Pauses() {
         this(new ServerOptions());
@@ -171,13 +172,16 @@ public final class Pauses implements Callable<Integer> {
     private List<ScenarioResult> measure(Program program, Cluster cluster) throws IOException, InterruptedException {
         cluster.start(Collections.nCopies(cluster.members().size(), program));
         var leader = cluster.leader();
-        var target = new Trial.Target(program.name(), List.of(leader.endpoint()), List.of(leader.pid()));
+        var target = new Target(program.name(), List.of(leader.endpoint()), List.of(leader.pid()));
         var laggingFollower = follower ? cluster.membersExcept(leader).getFirst() : null;
         Settings writeSettings = Settings.saturating(datasetOptions, history);
-        var trial = new Trial(writeSettings, progress);
+
         progress.println(
                 program.name() + ": writes " + datasetOptions.keys() + " keys and " + history + " revisions of them");
-        trial.fill(target);
+        var dataset = new Dataset(writeSettings, KeyLayout.HEX);
+        try (var connections = new Connections(target.endpoints(), 1)) {
+            new Fill(dataset, writeSettings.keys(), connections.channel(0)).run(1, _ -> {});
+        }
         if (laggingFollower != null) {
             laggingFollower.suspend();
         }
@@ -185,7 +189,7 @@ public final class Pauses implements Callable<Integer> {
         try (var connections = new Connections(target.endpoints(), writeSettings.connections())) {
             firstRevision = CatchUpLoad.writeHistory(writeSettings, connections);
         }
-        var dataset = new Dataset(writeSettings, KeyLayout.HEX);
+
         try (var scheduler = Meter.newScheduler();
                 var workConnections = new Connections(target.endpoints(), 4);
                 var probes = new Probes(target.endpoints(), dataset, dataset::randomGet)) {
@@ -205,9 +209,12 @@ public final class Pauses implements Callable<Integer> {
         }
     }
 
+    /// The server under test.
+    private record Target(String name, List<String> endpoints, List<Long> pids) {}
+
     /// The scenarios that run in sequence on one server while the probes continue.
     private final class Scenarios {
-        private final Trial.Target target;
+        private final Target target;
         private final Path file;
         private final Connections workConnections;
         private final Probes probes;
@@ -216,7 +223,7 @@ public final class Pauses implements Callable<Integer> {
         private final List<ScenarioResult> lines = new ArrayList<>();
 
         Scenarios(
-                Trial.Target target,
+                Target target,
                 Path file,
                 Connections workConnections,
                 Probes probes,

@@ -17,9 +17,8 @@ final class RawMethods {
     static final MethodDescriptor<byte[], Integer> PUT = unary("etcdserverpb.KV", "Put");
     static final MethodDescriptor<byte[], Integer> RANGE = unary("etcdserverpb.KV", "Range");
     static final MethodDescriptor<byte[], Integer> TXN = unary("etcdserverpb.KV", "Txn");
-    static final MethodDescriptor<byte[], Integer> HEALTH = unary("grpc.health.v1.Health", "Check");
+
     static final MethodDescriptor<byte[], byte[]> WATCH = stream("etcdserverpb.Watch", "Watch");
-    static final MethodDescriptor<byte[], byte[]> KEEP_ALIVE = stream("etcdserverpb.Lease", "LeaseKeepAlive");
 
     private RawMethods() {}
 

@@ -63,10 +63,6 @@ public final class ServerOptions {
         void run(Cluster cluster) throws IOException, InterruptedException;
     }
 
-    boolean hasSecondServer() {
-        return against != null;
-    }
-
     /// Returns the `--server` program, followed by the `--against` program if there is one.
     ///
     /// @throws ParameterException if both options name the same program

@@ -2,6 +2,7 @@ package dev.cetera.lab.load;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -27,7 +28,7 @@ final class Sockets implements AutoCloseable {
     private final List<Socket> open = new ArrayList<>();
 
     /// Opens `count` connections, or as many as the server accepts. Reports a shortfall to `progress`.
-    Sockets(String endpoint, int count, Progress progress) throws IOException {
+    Sockets(String endpoint, int count, PrintStream progress) throws IOException {
         try {
             for (int i = 0; i < count; i++) {
                 open.add(connect(endpoint, i));
@@ -59,7 +60,7 @@ final class Sockets implements AutoCloseable {
     }
 
     /// Returns `requested`, capped by this process's file descriptor limit. Reports a shortfall to `progress`.
-    static int capByFileLimit(int requested, Progress progress) {
+    static int capByFileLimit(int requested, PrintStream progress) {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
             long files = system.getMaxFileDescriptorCount();
             int allowed = Math.clamp(files - RESERVED_DESCRIPTORS, 0, requested);

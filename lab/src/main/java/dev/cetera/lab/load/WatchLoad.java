@@ -59,8 +59,8 @@ final class WatchLoad implements Load {
         this.watchersPerKey = watchersPerKey;
         byte[] placeholder = new byte[STAMP_BYTES];
         Arrays.fill(placeholder, (byte) 0xfc);
-        ByteString value = Workload.value(settings);
-        var request = Workload.putOf(settings).toBuilder()
+        ByteString value = Puts.value(settings);
+        var request = Puts.request(settings).toBuilder()
                 .setValue(ByteString.copyFrom(placeholder).concat(value.substring(Math.min(value.size(), STAMP_BYTES))))
                 .build()
                 .toByteArray();

@@ -1,10 +1,8 @@
 /// The load generator, which measures a server's throughput, latency distribution and resource use.
 ///
-/// Start at [Bench], the command. A [Workload] defines the requests. Its [Load] runs a number of clients, each with one
-/// request in flight, and the [Meter] counts and times the responses. A [Trial] runs one load against one server and
-/// produces a [Result]; [Report] presents the results.
+/// A [Load] runs a number of clients, each with one request in flight, and the [Meter] counts and times the responses.
 ///
-/// The other commands measure one scenario each: [Footprint], [Pauses], [CatchUp], [Capacity] and [BackupLag].
+/// The commands measure one scenario each: [Footprint], [Pauses], [CatchUp], [Capacity] and [BackupLag].
 ///
 /// The server and the generator share a machine, so the generator is designed to be cheap: requests are byte templates
 /// in which only the key changes ([Template]), responses are measured but not decoded, and everything runs on the

@@ -234,7 +234,7 @@ class ScriptsTest {
     @Test
     void untestedJdkGetsNoTuningFlags() throws Exception {
         withPrintingJdk(26);
-        assertThat(launch("", "cetera") + launch("", "lab bench"))
+        assertThat(launch("", "cetera") + launch("", "lab compare"))
                 .contains("-XX:+UseG1GC", "-XX:+ExitOnOutOfMemoryError")
                 .doesNotContain("Experimental", "-XX:G1", "FreqInlineSize", "CompactObjectHeaders", "TrimNative");
     }

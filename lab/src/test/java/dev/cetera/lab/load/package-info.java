@@ -1,4 +1,4 @@
-/// Unit tests of the load generator. Use `bin/lab bench` to run loads against real servers.
+/// Unit tests of the load generator.
 @NullMarked
 package dev.cetera.lab.load;
 
