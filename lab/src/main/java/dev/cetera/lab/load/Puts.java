@@ -15,14 +15,13 @@ final class Puts {
                 settings,
                 connections,
                 meter,
-                random ->
-                        new UnaryLoad.Request(RawMethods.PUT, template.forKeys(random.nextInt(settings.keys()), 1), 1));
+                random -> new UnaryLoad.Request(RawMethods.PUT, template.forKey(random.nextInt(settings.keys())), 1));
     }
 
     /// Returns a put with a placeholder for its key.
     static PutRequest request(Settings settings) {
         return PutRequest.newBuilder()
-                .setKey(Template.startPlaceholder(settings.keySize()))
+                .setKey(Template.placeholder(settings.keySize()))
                 .setValue(value(settings))
                 .build();
     }

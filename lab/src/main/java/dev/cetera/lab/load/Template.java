@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// An encoded request with placeholders for the start and end keys of a range.
+/// An encoded request with a placeholder for its key.
 ///
 /// Immutable.
 final class Template {
@@ -13,41 +13,31 @@ final class Template {
 
     private final byte[] bytes;
     private final int keySize;
-    private final int[] startKeyOffsets;
-    private final int[] endKeyOffsets;
+    private final int[] keyOffsets;
 
     private Template(byte[] bytes, int keySize) {
         this.bytes = bytes;
         this.keySize = keySize;
-        this.startKeyOffsets = offsetsOf(startPlaceholder(keySize), bytes);
-        this.endKeyOffsets = offsetsOf(endPlaceholder(keySize), bytes);
+        this.keyOffsets = offsetsOf(placeholder(keySize), bytes);
     }
 
-    /// Returns the placeholder for the start key.
-    static ByteString startPlaceholder(int keySize) {
+    /// Returns the placeholder for the key.
+    static ByteString placeholder(int keySize) {
         return ByteString.copyFrom(filledBytes(keySize, (byte) 0xfe));
     }
 
-    /// Returns the placeholder for the exclusive end key.
-    static ByteString endPlaceholder(int keySize) {
-        return ByteString.copyFrom(filledBytes(keySize, (byte) 0xfd));
-    }
-
-    /// Creates a template. `encoded` must contain the [#startPlaceholder] and [#endPlaceholder] placeholders wherever
-    /// keys belong, and those bytes nowhere else.
+    /// Creates a template. `encoded` must contain the [#placeholder] where the key belongs, and nowhere else.
     static Template of(byte[] encoded, int keySize) {
         return new Template(encoded, keySize);
     }
 
-    /// Returns the request for `count` keys, starting at key number `key`.
-    byte[] forKeys(long key, int count) {
+    /// Returns the request for a key number.
+    byte[] forKey(long key) {
         byte[] request = bytes.clone();
-        for (int offset : startKeyOffsets) {
+        for (int offset : keyOffsets) {
             writeKey(key, request, offset, keySize);
         }
-        for (int offset : endKeyOffsets) {
-            writeKey(key + count, request, offset, keySize);
-        }
+
         return request;
     }
 

@@ -142,7 +142,7 @@ final class WatchLoad implements Load {
             }
             outstanding.set(watchersPerKey + 1);
             int current = sequence.incrementAndGet();
-            byte[] request = put.forKeys(random.nextInt(keys), 1);
+            byte[] request = put.forKey(random.nextInt(keys));
             ByteBuffer.wrap(request, stampOffset, STAMP_BYTES)
                     .putLong(runId)
                     .putInt(number)

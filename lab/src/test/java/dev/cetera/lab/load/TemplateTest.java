@@ -18,22 +18,20 @@ class TemplateTest {
             var random = new Random(seed);
             int keySize = 4 + random.nextInt(20);
             int key = random.nextInt(60_000);
-            int count = 1 + random.nextInt(200);
+
             var template = Template.of(
                     RangeRequest.newBuilder()
-                            .setKey(Template.startPlaceholder(keySize))
-                            .setRangeEnd(Template.endPlaceholder(keySize))
+                            .setKey(Template.placeholder(keySize))
                             .setLimit(7)
                             .build()
                             .toByteArray(),
                     keySize);
             byte[] expected = RangeRequest.newBuilder()
                     .setKey(referenceKey(key, keySize))
-                    .setRangeEnd(referenceKey(key + count, keySize))
                     .setLimit(7)
                     .build()
                     .toByteArray();
-            assertThat(template.forKeys(key, count)).isEqualTo(expected);
+            assertThat(template.forKey(key)).isEqualTo(expected);
         });
     }
 
