@@ -2,7 +2,6 @@ package dev.cetera.lab.clientbench;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.cetera.lab.stats.Figures.Better;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
@@ -44,17 +43,15 @@ final class ClientRun {
         long start = System.nanoTime();
         var client = MeasuredClient.connect(arguments[0], arguments[1]);
         client.put(WATCHED_KEY, VALUE).join();
-        print("Time to the first response, ms", Better.LOWER, (System.nanoTime() - start) / 1e6);
+        print("Time to the first response, ms", (System.nanoTime() - start) / 1e6);
 
         double nanos = Double.parseDouble(arguments[2]) * 1e9;
         var run = new ClientRun(client);
         measure("Puts/s", "CPU time per put, microseconds", nanos * 2 / 3, run::put);
         run.openWatches();
         measure("Watch events/s", "CPU time per event, microseconds", nanos / 3, run::deliverEvents);
-        print(
-                "Peak threads of the JVM",
-                Better.LOWER,
-                ManagementFactory.getThreadMXBean().getPeakThreadCount());
+        print("Peak threads of the JVM", ManagementFactory.getThreadMXBean().getPeakThreadCount());
+
         System.exit(0);
     }
 
@@ -66,8 +63,8 @@ final class ClientRun {
         double count = (double) load.runUntil(start + (long) (nanos / 3));
         double seconds = (System.nanoTime() - start) / 1e9;
         double cpuMicros = (cpuNanos() - cpuBefore) / 1e3;
-        print(rate, Better.HIGHER, count / seconds);
-        print(cost, Better.LOWER, cpuMicros / count);
+        print(rate, count / seconds);
+        print(cost, cpuMicros / count);
     }
 
     private long put(long deadline) {
@@ -115,7 +112,7 @@ final class ClientRun {
         return ProcessHandle.current().info().totalCpuDuration().orElseThrow().toNanos();
     }
 
-    private static void print(String figure, Better better, double value) {
-        System.out.println(figure + "\t" + better + "\t" + value);
+    private static void print(String figure, double value) {
+        System.out.println(figure + "\t" + value);
     }
 }

@@ -4,8 +4,6 @@ import dev.cetera.lab.cluster.Directories;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.stats.Figures;
-import dev.cetera.lab.stats.Figures.Better;
-import dev.cetera.lab.stats.Figures.Figure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -60,10 +58,7 @@ public final class ClientsCommand implements Callable<Integer> {
                 for (var client : i % 2 == 0 ? CLIENTS.reversed() : CLIENTS) {
                     for (var line : run(client, member.endpoint(), directory)) {
                         var fields = line.split("\t", -1);
-                        figures.add(
-                                new Figure(fields[0], Better.valueOf(fields[1])),
-                                client,
-                                Double.parseDouble(fields[2]));
+                        figures.add(fields[0], client, Double.parseDouble(fields[1]));
                     }
                 }
             }

@@ -90,7 +90,13 @@ public final class ApiServer implements AutoCloseable {
 
     /// Returns the HTTP status.
     public int post(String path, String json) throws IOException, InterruptedException {
-        var request = request(path).header("Content-Type", "application/json").POST(BodyPublishers.ofString(json));
+        return send("POST", path, json);
+    }
+
+    /// Returns the HTTP status.
+    public int send(String method, String path, String json) throws IOException, InterruptedException {
+        var request =
+                request(path).header("Content-Type", "application/json").method(method, BodyPublishers.ofString(json));
         return http.send(request.build(), BodyHandlers.discarding()).statusCode();
     }
 

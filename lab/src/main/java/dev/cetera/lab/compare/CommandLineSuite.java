@@ -30,7 +30,7 @@ final class CommandLineSuite {
         timeCommand(builder);
         run.idle(1_000);
         for (long i = 0; i < run.scaled(COMMANDS); i++) {
-            run.recordCost("one get, s", timeCommand(builder));
+            run.record("one get, s", timeCommand(builder));
         }
     }
 

@@ -2,9 +2,8 @@ package dev.cetera.lab.compare;
 
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.load.ServerOptions;
+import dev.cetera.lab.stats.Curves;
 import dev.cetera.lab.stats.Figures;
-import dev.cetera.lab.stats.Figures.Figure;
-import dev.cetera.lab.stats.RatioPlot;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,11 +11,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.function.ObjDoubleConsumer;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -26,12 +25,12 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/// `bin/lab compare`: runs each suite on both servers in turn, on fresh clusters. Confined to the calling thread.
+/// `bin/lab compare`: runs each suite on both servers, on fresh clusters. Confined to the calling thread.
 @Command(
         name = "compare",
         sortOptions = false,
         usageHelpWidth = 110,
-        description = "Measures a steady load, startup, cold and warm requests, large requests, a delayed network, TLS,"
+        description = "Measures a steady load, startup, puts and gets, large requests, a delayed network, TLS,"
                 + " Kubernetes and the command line, with load from"
                 + " etcd's Go client. Prints medians and ranges as a Markdown table.",
         mixinStandardHelpOptions = true)
@@ -58,7 +57,7 @@ public final class CompareCommand implements Callable<Integer> {
                     + " figures assume 1 (default: ${DEFAULT-VALUE}).")
     private double scale = 1;
 
-    @Option(names = "--plot", paramLabel = "FILE.svg", description = "Also plot the ratios to this file.")
+    @Option(names = "--plot", paramLabel = "FILE.svg", description = "Also plot the CPU time per request to this file.")
     private @Nullable Path plot;
 
     public CompareCommand() {
@@ -82,36 +81,43 @@ public final class CompareCommand implements Callable<Integer> {
                 .map(program -> program.withEnvironment(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "latest")))
                 .toList();
         var names = programs.stream().map(Program::name).toList();
-        var figures = new Figures(names);
+        var results = new Results(new Figures(names), new Curves(names), commandLine.getErr());
         for (var suite : suites.isEmpty() ? Suite.all() : suites) {
             for (int round = 0; round < rounds; round++) {
-                for (var program : round % 2 == 0 ? programs : programs.reversed()) {
-                    run(suite, program, (figure, value) -> {
-                        var titled = new Figure(suite.title + ": " + figure.name(), figure.better());
-                        figures.add(titled, program.name(), value);
-                        commandLine
-                                .getErr()
-                                .printf(Locale.ROOT, "%s, %s: %.3f%n", program.name(), titled.name(), value);
-                    });
-                }
+                runRound(suite, round % 2 == 0 ? programs : programs.reversed(), results);
             }
         }
-        commandLine.getOut().print(figures.table());
+        commandLine.getOut().print(results.figures().table());
         commandLine.getOut().flush();
         if (plot != null) {
-            var caption = String.join(" divided by ", names) + ", logarithmic; a bar to the right favours the first";
-            Files.writeString(plot, RatioPlot.svg(caption, figures));
+            Files.writeString(plot, results.curves().svg());
         }
         return 0;
     }
 
-    private void run(Suite suite, Program program, ObjDoubleConsumer<Figure> results)
+    private void runRound(Suite suite, List<Program> programs, Results results)
             throws IOException, InterruptedException {
+        var runs = programs.stream()
+                .<Callable<Program>>map(program -> () -> {
+                    run(suite, program, results);
+                    return program;
+                })
+                .toList();
+        try (var threads = Executors.newFixedThreadPool(suite.runsServersTogether() ? programs.size() : 1)) {
+            for (var run : threads.invokeAll(runs)) {
+                var _ = run.get();
+            }
+        } catch (ExecutionException e) {
+            throw new IOException(suite + " failed: " + e.getCause(), e);
+        }
+    }
+
+    private void run(Suite suite, Program program, Results results) throws IOException, InterruptedException {
         ServerOptions.ClusterAction measurement = cluster -> {
             long startNanos = System.nanoTime();
             cluster.start(Collections.nCopies(suite.members, program));
             double startSeconds = (System.nanoTime() - startNanos) / 1e9;
-            suite.measurement.measure(new Run(program, cluster, startSeconds, scale, results));
+            suite.measurement.measure(new Run(suite.title, program, cluster, startSeconds, scale, results));
         };
         switch (suite.links) {
             case PLAINTEXT -> serverOptions.withNewCluster(suite.members, measurement);

@@ -2,68 +2,70 @@ package dev.cetera.lab.compare;
 
 import java.io.IOException;
 
-/// Measures puts and gets of 256-byte values, from the first request after startup to the warm state. Stateless.
+/// Measures puts and gets of 256-byte values, from the first request after a start. Stateless.
 final class KeyValueSuite {
     private static final int CLIENTS = 1_000;
     private static final int CONNECTIONS = 100;
     private static final int FIRST_CONNECTIONS = 65;
-    private static final int FIRST_PUTS = 50_000;
-    private static final int MEASURE_MILLIS = 4_000;
 
-    /// The warm-up time per member; each member compiles the same code on the shared cores.
-    private static final int WARM_UP_MILLIS = 15_000;
+    /// The requests in one point of the plot, and in one figure.
+    private static final int INTERVAL = 50_000;
+
+    private static final int PUT_INTERVALS = 6;
+    private static final int SINGLE_CLIENT_PUTS = 1_000;
 
     private KeyValueSuite() {}
 
-    static void measureCold(Run run) throws IOException, InterruptedException {
+    static void measureStart(Run run) throws IOException, InterruptedException {
         try (var load = new GoLoad(run.cluster())) {
             measureFirstRequests(run, load);
         }
     }
 
-    static void measureColdAndWarm(Run run) throws IOException, InterruptedException {
+    static void measureAll(Run run) throws IOException, InterruptedException {
         try (var load = new GoLoad(run.cluster())) {
             measureFirstRequests(run, load);
-            load.run("put", CLIENTS, run.scaled(3 * FIRST_PUTS), 0);
-            run.recordCost("memory after 200,000 puts on 100,000 keys, MB", run.residentMegabytes());
-            long warmUp = (long) WARM_UP_MILLIS * run.cluster().members().size();
-            var puts = measureWarm(run, load, "put", CLIENTS, warmUp);
-            run.recordCapacity("warm puts per second", puts.perSecond());
-            run.recordCost("CPU per warm put, µs", puts.cpuMicrosPerOperation());
-            var gets = measureWarm(run, load, "get", CLIENTS, warmUp / 3);
-            run.recordCapacity("warm gets per second", gets.perSecond());
-            run.recordCost("CPU per warm get, µs", gets.cpuMicrosPerOperation());
-            run.recordCapacity(
+            for (int interval = 2; interval < PUT_INTERVALS; interval++) {
+                put(run, load, interval);
+            }
+            var puts = put(run, load, PUT_INTERVALS);
+            run.record("puts per second, after 250,000", puts.perSecond());
+            run.record("CPU per put, after 250,000, µs", puts.cpuMicrosPerOperation());
+            run.record("memory after 300,000 puts, MB", run.residentMegabytes());
+
+            load.run("get", CLIENTS, run.scaled(INTERVAL), 0);
+            var gets = load.run("get", CLIENTS, run.scaled(INTERVAL), 0);
+            run.record("gets per second, after 50,000", gets.perSecond());
+            run.record("CPU per get, after 50,000, µs", gets.cpuMicrosPerOperation());
+            run.record(
                     "one client's puts per second",
-                    measureWarm(run, load, "put", 1, warmUp / 5).perSecond());
+                    load.run("put", 1, run.scaled(SINGLE_CLIENT_PUTS), 0).perSecond());
         }
     }
 
     private static void measureFirstRequests(Run run, GoLoad load) throws IOException, InterruptedException {
         StartSuite.timeUntilServing(run);
         run.idle(StartSuite.SETTLE_MILLIS);
-        run.recordCost("CPU to start, s", Run.cpuSeconds(run.cluster()));
-        run.recordCost("memory when idle, MB", run.residentMegabytes());
-        run.recordCost("anonymous memory when idle, MB", run.unreclaimableMegabytes());
-        run.recordCost(
+        run.record("CPU to start, s", Run.cpuSeconds(run.cluster()));
+        run.record("memory when idle, MB", run.residentMegabytes());
+        run.record("anonymous memory when idle, MB", run.unreclaimableMegabytes());
+        run.record(
                 "first request of a kind, most ms above a later one",
                 load.run("first").p99Millis());
         var connections = load.run("connect", FIRST_CONNECTIONS);
         if (run.cluster().tls() != null) {
-            run.recordCost("CPU for the first 65 connections, s", connections.cpuSeconds());
+            run.record("CPU for the first 65 connections, s", connections.cpuSeconds());
         }
         load.run("connect", CONNECTIONS - FIRST_CONNECTIONS);
-        var puts = load.run("put", CLIENTS, run.scaled(FIRST_PUTS), 0);
-        run.recordCapacity("first 50,000 puts, per second", puts.perSecond());
-        run.recordCost("first 50,000 puts, p99 in ms", puts.p99Millis());
+        var puts = put(run, load, 1);
+        run.record("puts 1 to 50,000, per second", puts.perSecond());
+        run.record("puts 1 to 50,000, p99 in ms", puts.p99Millis());
     }
 
-    /// Measures an operation after a warm-up. etcd has no JIT compiler and skips the warm-up.
-    private static GoLoad.Outcome measureWarm(Run run, GoLoad load, String operation, int clients, long warmUpMillis)
-            throws IOException {
-        if (!run.isEtcd()) {
-            load.run(operation, clients, 0, run.scaled(warmUpMillis));
-        }
-        return load.run(operation, clients, 0, run.scaled(MEASURE_MILLIS));
+    /// Sends the puts of an interval, which is numbered from 1.
+    private static GoLoad.Outcome put(Run run, GoLoad load, int interval) throws IOException {
+        var puts = load.run("put", CLIENTS, run.scaled(INTERVAL), 0);
+        run.plot(interval * run.scaled(INTERVAL), puts.cpuMicrosPerOperation());
+        return puts;
     }
 }

@@ -41,7 +41,7 @@ final class NodesSuite {
                     failures++;
                 }
             }
-            run.recordCapacity("nodes with p99 under 100 ms", (double) maxNodes);
+            run.record("nodes with p99 under 100 ms", (double) maxNodes);
         }
     }
 }

@@ -4,17 +4,14 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.load.ProcessFigures;
-import dev.cetera.lab.stats.Figures.Better;
-import dev.cetera.lab.stats.Figures.Figure;
 import java.io.IOException;
-import java.util.function.ObjDoubleConsumer;
 
 /// One run of a suite on one server. Not thread-safe.
 ///
 /// @param cluster a cluster that has just become healthy
 /// @param startSeconds the time from the launch of its members until then
 /// @param scale the factor for all request counts and durations
-record Run(Program program, Cluster cluster, double startSeconds, double scale, ObjDoubleConsumer<Figure> results) {
+record Run(String title, Program program, Cluster cluster, double startSeconds, double scale, Results results) {
     /// Returns whether the server is Go etcd rather than a build of Cetera.
     boolean isEtcd() {
         return program.name().startsWith("etcd");
@@ -28,14 +25,14 @@ record Run(Program program, Cluster cluster, double startSeconds, double scale, 
         Thread.sleep(scaled(millis));
     }
 
-    /// Records a metric for which higher is better.
-    void recordCapacity(String name, double value) {
-        results.accept(new Figure(name, Better.HIGHER), value);
+    /// Records a figure, whose name includes its unit.
+    void record(String name, double value) {
+        results.addFigure(title + ": " + name, program.name(), value);
     }
 
-    /// Records a metric for which lower is better.
-    void recordCost(String name, double value) {
-        results.accept(new Figure(name, Better.LOWER), value);
+    /// Plots the CPU time per request in the interval that has just ended.
+    void plot(long requestsSoFar, double micros) {
+        results.addPoint(title, program.name(), requestsSoFar, micros);
     }
 
     /// Returns the members' average resident memory.

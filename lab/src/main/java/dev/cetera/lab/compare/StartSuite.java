@@ -18,12 +18,12 @@ final class StartSuite {
     private StartSuite() {}
 
     static void timeUntilServing(Run run) {
-        run.recordCost("time until a new cluster serves, s", run.startSeconds());
+        run.record("time until a new cluster serves, s", run.startSeconds());
     }
 
     static void measureIdleMemory(Run run) throws IOException, InterruptedException {
         run.idle(IDLE_MILLIS);
-        run.recordCost("anonymous memory after two idle minutes, MB", run.unreclaimableMegabytes());
+        run.record("anonymous memory after two idle minutes, MB", run.unreclaimableMegabytes());
     }
 
     static void measureRestarts(Run run) throws IOException, InterruptedException {
@@ -31,10 +31,8 @@ final class StartSuite {
         try (var load = new GoLoad(run.cluster())) {
             run.idle(SETTLE_MILLIS);
             var first = load.run("steady", PUTS_PER_SECOND, run.scaled(FIRST_LOAD_MILLIS));
-            run.recordCost("first 5 s of 1,000 puts a second, p99 in ms", first.p99Millis());
-            if (!run.isEtcd()) {
-                load.run("steady", PUTS_PER_SECOND, run.scaled(BEFORE_RESTARTS_MILLIS));
-            }
+            run.record("first 5 s of 1,000 puts a second, p99 in ms", first.p99Millis());
+            load.run("steady", PUTS_PER_SECOND, run.scaled(BEFORE_RESTARTS_MILLIS));
             long periodMillis = run.scaled(RESTART_MILLIS);
             load.start("steady", PUTS_PER_SECOND, periodMillis * members.size());
             for (var member : members) {
@@ -43,7 +41,7 @@ final class StartSuite {
                 member.start(run.program());
                 Thread.sleep(Math.max(0, periodMillis - (System.nanoTime() - startNanos) / 1_000_000));
             }
-            run.recordCost(
+            run.record(
                     "1,000 puts a second while members restart in turn, p99 in ms",
                     load.await().p99Millis());
         }

@@ -13,14 +13,14 @@ final class SteadySuite {
     private SteadySuite() {}
 
     static void measure(Run run) throws IOException, InterruptedException {
-        run.recordCost("idle after the start, CPU per member, % of a core", idlePercent(run));
+        run.record("idle after the start, CPU per member, % of a core", idlePercent(run));
 
         try (var load = new GoLoad(run.cluster())) {
-            load.run("steady", PUTS_PER_SECOND, run.scaled(run.isEtcd() ? SETTLE_MILLIS : WARM_UP_MILLIS));
+            load.run("steady", PUTS_PER_SECOND, run.scaled(WARM_UP_MILLIS));
             var puts = load.run("steady", PUTS_PER_SECOND, run.scaled(MEASURE_MILLIS));
-            run.recordCost("1,000 puts a second, CPU per put, µs", puts.cpuMicrosPerOperation());
-            run.recordCost("1,000 puts a second, p99 in ms", puts.p99Millis());
-            run.recordCost("idle after that load, CPU per member, % of a core", idlePercent(run));
+            run.record("1,000 puts a second, CPU per put, µs", puts.cpuMicrosPerOperation());
+            run.record("1,000 puts a second, p99 in ms", puts.p99Millis());
+            run.record("idle after that load, CPU per member, % of a core", idlePercent(run));
         }
     }
 

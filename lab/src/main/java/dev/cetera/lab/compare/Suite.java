@@ -8,17 +8,17 @@ import java.util.Locale;
 /// A kind of cluster and the measurements that are taken on it.
 enum Suite {
     STEADY("3 members", 3, Links.PLAINTEXT, SteadySuite::measure),
-    ONE("1 member", 1, Links.PLAINTEXT, KeyValueSuite::measureColdAndWarm),
-    THREE("3 members", 3, Links.PLAINTEXT, KeyValueSuite::measureColdAndWarm),
-    ONE_COLD("1 member", 1, Links.PLAINTEXT, KeyValueSuite::measureCold),
-    THREE_COLD("3 members", 3, Links.PLAINTEXT, KeyValueSuite::measureCold),
+    ONE("1 member", 1, Links.PLAINTEXT, KeyValueSuite::measureAll),
+    THREE("3 members", 3, Links.PLAINTEXT, KeyValueSuite::measureAll),
+    ONE_COLD("1 member", 1, Links.PLAINTEXT, KeyValueSuite::measureStart),
+    THREE_COLD("3 members", 3, Links.PLAINTEXT, KeyValueSuite::measureStart),
     WORK("1 member", 1, Links.PLAINTEXT, WorkSuite::measureLocal),
     DELAYED("3 members, 20 ms apart", 3, Links.DELAYED, WorkSuite::measureRemote),
     RESTARTS("3 members", 3, Links.PLAINTEXT, StartSuite::measureRestarts),
     START_TLS("3 members, TLS", 3, Links.MUTUAL_TLS, StartSuite::timeUntilServing),
     IDLE("1 member", 1, Links.PLAINTEXT, StartSuite::measureIdleMemory),
-    ONE_TLS("1 member, TLS", 1, Links.MUTUAL_TLS, KeyValueSuite::measureCold),
-    THREE_TLS("3 members, TLS", 3, Links.MUTUAL_TLS, KeyValueSuite::measureCold),
+    ONE_TLS("1 member, TLS", 1, Links.MUTUAL_TLS, KeyValueSuite::measureStart),
+    THREE_TLS("3 members, TLS", 3, Links.MUTUAL_TLS, KeyValueSuite::measureStart),
     NODES("Kubernetes traffic, TLS", 1, Links.MUTUAL_TLS, NodesSuite::measure),
     APISERVER("kube-apiserver, TLS", 1, Links.MUTUAL_TLS, ApiServerSuite::measure),
     CLI("Command line", 1, Links.PLAINTEXT, CommandLineSuite::measure),
@@ -47,6 +47,12 @@ enum Suite {
         this.members = members;
         this.links = links;
         this.measurement = measurement;
+    }
+
+    /// Returns whether both servers run at once. That suits a long load which leaves the cores mostly idle: a change in
+    /// the machine's speed then affects both alike.
+    boolean runsServersTogether() {
+        return this == APISERVER || this == IDLE;
     }
 
     /// Returns the suites that together take every measurement once.

@@ -6,7 +6,11 @@ import java.util.List;
 /// Measures kinds of work other than saturating puts and gets: large reads, large values, leases and locks. Stateless.
 final class WorkSuite {
     private static final int KEYS = 200_000;
-    private static final int MEASURE_MILLIS = 2_000;
+    private static final int WARM_UP_MILLIS = 2_000;
+    private static final int REMOTE_MILLIS = 2_000;
+
+    /// Long enough for several lists.
+    private static final int LOCAL_MILLIS = 6_000;
 
     /// @param command a command of [GoLoad]
     private record Work(String title, String command, int clients, int valueBytes) {}
@@ -34,28 +38,27 @@ final class WorkSuite {
 
     /// Measures the work that CPU time limits.
     static void measureLocal(Run run) throws IOException, InterruptedException {
-        measure(run, LOCAL, run.scaled(KEYS));
+        measure(run, LOCAL, run.scaled(KEYS), run.scaled(LOCAL_MILLIS));
     }
 
     /// Measures the work that round trips limit.
     static void measureRemote(Run run) throws IOException, InterruptedException {
-        measure(run, REMOTE, 0);
+        measure(run, REMOTE, 0, run.scaled(REMOTE_MILLIS));
     }
 
-    private static void measure(Run run, List<Work> kinds, long keys) throws IOException, InterruptedException {
-        if (!run.isEtcd()) {
-            run.idle((long) StartSuite.SETTLE_MILLIS * run.cluster().members().size());
-        }
+    private static void measure(Run run, List<Work> kinds, long keys, long millis)
+            throws IOException, InterruptedException {
+        run.idle((long) StartSuite.SETTLE_MILLIS * run.cluster().members().size());
         try (var load = new GoLoad(run.cluster())) {
             load.run("connect", 1);
             // Twice, so that each key has history.
             load.run("fill", keys);
             load.run("fill", keys);
-            long millis = run.scaled(MEASURE_MILLIS);
+
             for (var work : kinds) {
                 // etcd needs this warm-up too, for its flow control windows to grow.
-                load.run(work.command, work.clients, work.valueBytes, millis);
-                run.recordCapacity(
+                load.run(work.command, work.clients, work.valueBytes, run.scaled(WARM_UP_MILLIS));
+                run.record(
                         work.title + " per second",
                         load.run(work.command, work.clients, work.valueBytes, millis)
                                 .perSecond());

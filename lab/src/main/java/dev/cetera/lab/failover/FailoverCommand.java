@@ -4,8 +4,6 @@ import dev.cetera.lab.cluster.Directories;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.load.ServerOptions;
 import dev.cetera.lab.stats.Figures;
-import dev.cetera.lab.stats.Figures.Better;
-import dev.cetera.lab.stats.Figures.Figure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -76,8 +74,8 @@ public final class FailoverCommand implements Callable<Integer> {
                             + cluster.victimOf(fault).program().name() + ")";
                     var result = cluster.measure(fault, seconds);
                     System.err.println(label + ": " + result);
-                    result.forEach((name, value) -> figures.add(
-                            new Figure(fault + ": " + name, Better.LOWER), server.name(), value.doubleValue()));
+                    result.forEach(
+                            (name, value) -> figures.add(fault + ": " + name, server.name(), value.doubleValue()));
                 }
             }
         }

@@ -10,8 +10,6 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.load.CatchUpOptions.Phase;
 import dev.cetera.lab.load.UnaryLoad.Request;
 import dev.cetera.lab.stats.Figures;
-import dev.cetera.lab.stats.Figures.Better;
-import dev.cetera.lab.stats.Figures.Figure;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -213,7 +211,7 @@ final class CatchUpRun {
     }
 
     private void add(Program measured, String title, double value) {
-        figures.add(new Figure(title, Better.LOWER), measured.name(), value);
+        figures.add(title, measured.name(), value);
         progress.println(String.format(Locale.ROOT, "  %s %s: %.2f", measured.name(), title.strip(), value));
     }
 }

@@ -11,8 +11,6 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.load.FootprintOptions.Phase;
 import dev.cetera.lab.load.UnaryLoad.Request;
 import dev.cetera.lab.stats.Figures;
-import dev.cetera.lab.stats.Figures.Better;
-import dev.cetera.lab.stats.Figures.Figure;
 import dev.cetera.testkit.Await;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -348,7 +346,7 @@ final class FootprintRun {
     }
 
     private void add(String title, double value) {
-        figures.add(new Figure(title, Better.LOWER), program.name(), value);
+        figures.add(title, program.name(), value);
         println(title.strip() + String.format(Locale.ROOT, ": %.2f", value));
     }
 

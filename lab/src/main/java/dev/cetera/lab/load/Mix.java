@@ -6,8 +6,6 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.load.MixOptions.Kind;
 import dev.cetera.lab.stats.Figures;
-import dev.cetera.lab.stats.Figures.Better;
-import dev.cetera.lab.stats.Figures.Figure;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -260,7 +258,7 @@ final class Mix {
         }
 
         private void add(String name, double value) {
-            figures.add(new Figure(kind + ": " + name, Better.LOWER), program.name(), value);
+            figures.add(kind + ": " + name, program.name(), value);
         }
     }
 }

@@ -12,8 +12,6 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.stats.Figures;
-import dev.cetera.lab.stats.Figures.Better;
-import dev.cetera.lab.stats.Figures.Figure;
 import dev.cetera.testkit.Await;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -389,8 +387,7 @@ public final class Pauses implements Callable<Integer> {
     }
 
     private static void add(Figures figures, ScenarioResult line) {
-        ObjDoubleConsumer<String> cost =
-                (name, value) -> figures.add(new Figure(line.work() + ": " + name, Better.LOWER), line.server(), value);
+        ObjDoubleConsumer<String> cost = (name, value) -> figures.add(line.work() + ": " + name, line.server(), value);
         cost.accept("duration, s", line.seconds());
         addLatencies("put", line.puts(), cost);
         addLatencies("get", line.gets(), cost);

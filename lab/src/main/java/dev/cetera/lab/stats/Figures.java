@@ -13,32 +13,23 @@ public final class Figures {
     private final List<String> servers;
 
     /// The values by figure, then by server.
-    private final Map<Figure, Map<String, List<Double>>> values = new LinkedHashMap<>();
-
-    /// The direction in which a figure improves.
-    public enum Better {
-        HIGHER,
-        LOWER
-    }
-
-    /// A measured quantity, whose name includes the unit.
-    public record Figure(String name, Better better) {}
+    private final Map<String, Map<String, List<Double>>> values = new LinkedHashMap<>();
 
     /// Creates an empty set of results. Ratios divide the first of `servers` by the second.
     public Figures(List<String> servers) {
         this.servers = List.copyOf(servers);
     }
 
-    /// Adds the result of one run.
-    public void add(Figure figure, String server, double value) {
+    /// Adds the result of one run. The name of a figure includes its unit.
+    public void add(String figure, String server, double value) {
         values.computeIfAbsent(figure, _ -> new LinkedHashMap<>())
                 .computeIfAbsent(server, _ -> new ArrayList<>())
                 .add(value);
     }
 
     /// Returns the ratio of the medians for each figure that has a finite, positive one.
-    Map<Figure, Double> ratios() {
-        var ratios = new LinkedHashMap<Figure, Double>();
+    Map<String, Double> ratios() {
+        var ratios = new LinkedHashMap<String, Double>();
         if (servers.size() == 2) {
             for (var figure : values.keySet()) {
                 double ratio = median(sorted(figure, servers.getFirst())) / median(sorted(figure, servers.getLast()));
@@ -57,7 +48,7 @@ public final class Figures {
                 .append("|\n");
         var ratios = ratios();
         for (var figure : values.keySet()) {
-            table.append("| ").append(figure.name());
+            table.append("| ").append(figure);
             for (var server : servers) {
                 table.append(" | ").append(summary(sorted(figure, server)));
             }
@@ -68,13 +59,13 @@ public final class Figures {
         return table.toString();
     }
 
-    private List<Double> sorted(Figure figure, String server) {
+    private List<Double> sorted(String figure, String server) {
         return values.getOrDefault(figure, Map.of()).getOrDefault(server, List.of()).stream()
                 .sorted()
                 .toList();
     }
 
-    private static double median(List<Double> sorted) {
+    static double median(List<Double> sorted) {
         int count = sorted.size();
         return count == 0 ? Double.NaN : (sorted.get((count - 1) / 2) + sorted.get(count / 2)) / 2;
     }

@@ -1,4 +1,4 @@
-/// Summarizes repeated measurements of two servers: [Figures] has medians, ranges and ratios, [RatioPlot] draws them.
+/// Summarizes repeated measurements of two servers: [Figures] in a table, and [Curves] in a plot.
 @NullMarked
 package dev.cetera.lab.stats;
 

@@ -36,8 +36,8 @@ class CompareInteropTest {
 
         assertThat(code).isZero();
         assertThat(out.toString().lines().skip(2))
-                .hasSize(38)
+                .hasSize(40)
                 .allMatch(row -> row.matches("\\| [^|]+ \\| [\\d,.]+ \\| - \\|"))
-                .anyMatch(row -> row.matches("\\| 1 member: warm gets per second \\| [1-9].*"));
+                .anyMatch(row -> row.matches("\\| 1 member: gets per second, after 50,000 \\| [1-9].*"));
     }
 }

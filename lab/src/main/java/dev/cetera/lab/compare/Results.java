@@ -1,0 +1,18 @@
+package dev.cetera.lab.compare;
+
+import dev.cetera.lab.stats.Curves;
+import dev.cetera.lab.stats.Figures;
+import java.io.PrintWriter;
+import java.util.Locale;
+
+/// Collects the figures and curves of all runs, and prints each figure as progress. Thread-safe.
+record Results(Figures figures, Curves curves, PrintWriter progress) {
+    synchronized void addFigure(String name, String server, double value) {
+        figures.add(name, server, value);
+        progress.printf(Locale.ROOT, "%s, %s: %.3f%n", server, name, value);
+    }
+
+    synchronized void addPoint(String load, String server, long requests, double micros) {
+        curves.add(load, server, requests, micros);
+    }
+}
