@@ -74,6 +74,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// A map-backed [Node] for testing services and HTTP endpoints. Like a real member, it completes callbacks on another
@@ -105,6 +106,7 @@ public final class FakeNode implements Node, AutoCloseable {
     /// The listeners for a prolonged period without a leader.
     public final List<Runnable> noLeaderListeners = new CopyOnWriteArrayList<>();
     public volatile byte[] snapshotData = new byte[100_000];
+    public final AtomicInteger snapshotReadBytes = new AtomicInteger();
     /// The error that reading a snapshot throws, or null for none.
     public volatile @Nullable Error snapshotReadError;
     /// The snapshots that are open.
@@ -631,6 +633,7 @@ public final class FakeNode implements Node, AutoCloseable {
                 int length = Math.min(1000, Math.min(unread.remaining(), buffer.remaining()));
                 buffer.put(unread.slice(unread.position(), length));
                 unread.position(unread.position() + length);
+                snapshotReadBytes.addAndGet(length);
                 return length;
             }
 

@@ -24,6 +24,10 @@ public final class FakeCall<A> extends ServerCall<InputStream, A> {
     public final List<A> sent = new CopyOnWriteArrayList<>();
 
     public volatile boolean ready;
+
+    /// The number of sent responses from which the call is not ready.
+    public volatile int maxSent = Integer.MAX_VALUE;
+
     private final CompletableFuture<Status> closeStatus = new CompletableFuture<>();
     private final Attributes attributes;
 
@@ -63,7 +67,7 @@ public final class FakeCall<A> extends ServerCall<InputStream, A> {
 
     @Override
     public boolean isReady() {
-        return ready;
+        return ready && sent.size() < maxSent;
     }
 
     @Override

@@ -46,6 +46,25 @@ final class SlowReadersTest {
     }
 
     @Test
+    void snapshotReadsOneChunkAheadOfTheClient() throws Exception {
+        var call = new FakeCall<SnapshotResponse>();
+        call.ready = true;
+        call.maxSent = 1;
+        var node = new FakeNode();
+        ServerCall.Listener<InputStream> listener;
+        try (node) {
+            var durations = new Metrics(Metrics.Detail.BASIC).disk.backendSnapshot;
+            var stream = new SnapshotStream(node, durations, Runnable::run, RequestInterceptor.NONE);
+            listener = call.startWithRequest(stream, SnapshotRequest.getDefaultInstance());
+            listener.onHalfClose();
+        }
+        assertThat(call.sent).hasSize(1); // closing the node waits for its response
+        assertThat(node.snapshotReadBytes).hasValue(2 * SnapshotStream.CHUNK_BYTES);
+        listener.onCancel();
+        assertThat(node.openSnapshots).isEmpty();
+    }
+
+    @Test
     void nextKeepAliveIsRequestedOnceTheResponseIsRead() {
         var call = new FakeCall<LeaseKeepAliveResponse>();
         ServerCall.Listener<InputStream> listener;
