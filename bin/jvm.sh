@@ -310,7 +310,7 @@ rehearse_launcher() {
   with_members cluster "-XX:AOTCacheOutput=$root/launcher/target/new.aot" exercise_server_at && keep_cache launcher
 }
 
-# Sends load to the members of `with_members` for some seconds. The JVM compiles by the resulting profiles from a start on.
+# Sends a fixed load to the members of `with_members`. The JVM compiles by the resulting profiles from a start on.
 exercise_server_at() {
   local jvm class_path
   jvm_options ctl

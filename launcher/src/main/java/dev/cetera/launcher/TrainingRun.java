@@ -27,8 +27,8 @@ import java.util.stream.Collectors;
 /// The addresses are those of a single member, without and with mutual TLS. With the argument `cluster`, those of three
 /// members of the newest release follow, which use mutual TLS for clients and peers.
 final class TrainingRun {
-    /// The timeout for the whole run. An idle machine needs about 15 s.
-    private static final long TIMEOUT_MILLIS = 300_000;
+    /// The timeout for the whole run. Two slow cores need about a minute.
+    private static final long TIMEOUT_MILLIS = 900_000;
     private static final int POLL_MILLIS = 20;
     private static final int EXIT_FAILED = 1;
     private static final int CLUSTER_SIZE = 3;

@@ -16,19 +16,24 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 
-/// Sends the members of the AOT training run a [Workload] for a few seconds, so that the JVM records the profiles that
-/// later guide compilation. It runs in a separate process, so that the client's code gets no such profiles.
+/// Sends the members of the AOT training run a [Workload], so that the JVM records the profiles that later guide
+/// compilation. The amount is fixed, so that a slow or busy machine records as much as any other. It runs in a separate
+/// process, so that the client's code gets no such profiles.
 ///
 /// Immutable.
 final class TrainingLoad {
-    private static final long DURATION_NANOS = TimeUnit.SECONDS.toNanos(8);
+    private static final int BURST_CYCLES = 5;
+
+    /// Together with the next, enough for C2 to compile the code that runs once for each request of a light load.
+    private static final int SINGLE_SEQUENTIAL_CYCLES = 6;
+
+    private static final int CLUSTER_SEQUENTIAL_CYCLES = 3;
+    private static final int HANDSHAKE_ROUNDS = 12;
     private static final int CONNECTIONS = 12;
 
     private final Path directory;
     private final EventLoops eventLoops;
-    private final long endNanos = System.nanoTime() + DURATION_NANOS;
 
     private record Endpoint(InetSocketAddress address, boolean secure) {
         static Endpoint of(String hostAndPort, boolean secure) {
@@ -55,8 +60,8 @@ final class TrainingLoad {
                 var threads = Executors.newCachedThreadPool()) {
             var load = new TrainingLoad(Path.of(args[0]), eventLoops);
             var tasks = new ArrayList<Callable<Long>>();
-            tasks.add(() -> load.send(singleMember));
-            tasks.add(() -> load.send(cluster));
+            tasks.add(() -> load.send(singleMember, SINGLE_SEQUENTIAL_CYCLES));
+            tasks.add(() -> load.send(cluster, CLUSTER_SEQUENTIAL_CYCLES));
             tasks.add(() -> load.handshake(List.of(singleMember.getLast(), cluster.getFirst())));
             for (var task : threads.invokeAll(tasks)) {
                 var _ = task.get();
@@ -64,23 +69,22 @@ final class TrainingLoad {
         }
     }
 
-    private boolean hasTimeLeft() {
-        return System.nanoTime() - endNanos < 0;
-    }
-
-    /// Runs at least one whole cycle, so that a slow machine also records every kind of request.
-    ///
-    /// @return the number of calls
-    private long send(List<Endpoint> endpoints) throws IOException, InterruptedException {
+    /// Returns the number of calls.
+    private long send(List<Endpoint> endpoints, int sequentialCycles) throws IOException, InterruptedException {
         try (var workload = new Workload(eventLoops)) {
             var tls = tls(TrainingCertificates.EC);
             for (int i = 0; i < CONNECTIONS; i++) {
                 var endpoint = endpoints.get(i % endpoints.size());
                 workload.connect(endpoint.address(), endpoint.secure() ? tls : null);
             }
-            do {
-                workload.cycle(() -> true);
-            } while (hasTimeLeft());
+            for (int i = 0; i < Math.max(BURST_CYCLES, sequentialCycles); i++) {
+                if (i < BURST_CYCLES) {
+                    workload.cycle(() -> true);
+                }
+                if (i < sequentialCycles) {
+                    workload.sequentialCycle();
+                }
+            }
             return workload.calls();
         }
     }
@@ -88,7 +92,7 @@ final class TrainingLoad {
     /// Opens connections, and returns their number.
     private long handshake(List<Endpoint> endpoints) throws IOException, InterruptedException {
         long calls = 0;
-        do {
+        for (int round = 0; round < HANDSHAKE_ROUNDS; round++) {
             try (var workload = new Workload(eventLoops)) {
                 for (var endpoint : endpoints) {
                     for (var type : TrainingCertificates.values()) {
@@ -98,7 +102,7 @@ final class TrainingLoad {
                 workload.get();
                 calls += workload.calls();
             }
-        } while (hasTimeLeft());
+        }
         return calls;
     }
 

@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// Confined to one thread.
 public final class Workload implements AutoCloseable {
     private static final int[] BURSTS = {1, 1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 2, 4, 4, 8, 16, 32, 64, 128, 256, 256};
+    private static final int SEQUENTIAL_CALLS = 800;
     private static final long LEASE_SECONDS = 60;
     private static final int KEY_WATCHERS = 4;
 
@@ -84,6 +85,41 @@ public final class Workload implements AutoCloseable {
     /// @param proceed polled before each burst, and may block; once it returns false, the cycle ends at once
     /// @throws IOException if a connection fails, or many calls do
     public void cycle(BooleanSupplier proceed) throws IOException, InterruptedException {
+        cycleAround(lease -> {
+            for (int size : BURSTS) {
+                if (!proceed.getAsBoolean()) {
+                    return false;
+                }
+                burst(size, lease);
+            }
+            return true;
+        });
+    }
+
+    /// Runs a cycle whose requests are kube-apiserver's, one at a time. The code that runs once for a whole burst,
+    /// such as a flush or a WAL write, then runs as often as under a light load.
+    public void sequentialCycle() throws IOException, InterruptedException {
+        cycleAround(lease -> {
+            for (int i = 0; i < SEQUENTIAL_CALLS; i++) {
+                var connection = connections.get(i % connections.size());
+                switch (i % 8) {
+                    case 0, 4 -> call(connection, KVGrpc.getRangeMethod(), Requests.get(randomNumber(), false));
+                    case 7 -> call(connection, KVGrpc.getTxnMethod(), Requests.deleteObject(randomNumber()));
+                    default -> call(connection, KVGrpc.getTxnMethod(), Requests.update(randomNumber(), lease));
+                }
+            }
+            return true;
+        });
+    }
+
+    /// The frequent requests of a cycle.
+    @FunctionalInterface
+    private interface Traffic {
+        /// Returns whether the cycle continues.
+        boolean send(long lease) throws IOException, InterruptedException;
+    }
+
+    private void cycleAround(Traffic traffic) throws IOException, InterruptedException {
         var connection = connections.get(cycles++ % connections.size());
         long lease = grantLease(connection);
         var keepAlive = connection.start(
@@ -91,11 +127,8 @@ public final class Workload implements AutoCloseable {
                 LeaseKeepAliveRequest.newBuilder().setID(lease).build());
         long revision = list(connection);
         var watch = watch(connection, revision);
-        for (int size : BURSTS) {
-            if (!proceed.getAsBoolean()) {
-                return;
-            }
-            burst(size, lease);
+        if (!traffic.send(lease)) {
+            return;
         }
         connection.send(
                 keepAlive, LeaseKeepAliveRequest.newBuilder().setID(lease).build());
