@@ -5,6 +5,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.apply.ResponseMemoryBudget;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.memory.RefusalLog;
+import dev.cetera.mvcc.SpareMemory;
 import java.util.ArrayDeque;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +18,9 @@ public final class SortMemory {
 
     /// A sort within this fraction of a small response needs no reservation.
     private static final int UNRESERVED_DIVISOR = 16;
+
+    /// Spare memory is granted while the whole budget's usage stays within this fraction.
+    private static final int SPARE_DIVISOR = 8;
 
     /// The memory of one sort.
     ///
@@ -51,6 +55,22 @@ public final class SortMemory {
                 "sorted ranges and lease keys for etcd members",
                 "set a limit on ranges, read them in key order, ask a Cetera member for a lease's keys",
                 time::nanos);
+    }
+
+    /// Returns the part of the budget in which lists may keep what they have scanned. It leaves the rest to sorts.
+    public SpareMemory spare() {
+        return new SpareMemory() {
+            @Override
+            public boolean tryReserve(long bytes) {
+                return budget.reservedBytes() + bytes <= Math.min(maxBytes, budget.limitBytes() / SPARE_DIVISOR)
+                        && budget.tryReserve(bytes);
+            }
+
+            @Override
+            public void release(long bytes) {
+                budget.release(bytes);
+            }
+        };
     }
 
     /// Returns a grant if that needs no wait, and otherwise null.

@@ -3,6 +3,7 @@ package dev.cetera.apply;
 import com.google.protobuf.Message;
 import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.mvcc.RangeCursor;
+import dev.cetera.mvcc.SpareMemory;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -37,7 +38,7 @@ public record DeferredResponse(Message message, List<Integer> operations, RangeC
 
     /// Does the reads on this thread, without a bound on memory, and returns the complete response.
     public Message readAll() throws IOException {
-        cursor.measure(Long.MAX_VALUE, Long.MAX_VALUE, () -> {});
+        cursor.measure(Long.MAX_VALUE, Long.MAX_VALUE, () -> {}, SpareMemory.NONE);
         return outline(Message.class).fill(Objects.requireNonNull(cursor.allKvs()));
     }
 }

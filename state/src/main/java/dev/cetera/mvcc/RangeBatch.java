@@ -90,7 +90,7 @@ public final class RangeBatch {
             return new Result(List.of(), false, scan.count(), view.revision(), true);
         }
         reader.requireComplete();
-        var summary = scan.summarize(Long.MAX_VALUE, Long.MAX_VALUE);
+        var summary = scan.summarize(Long.MAX_VALUE, Long.MAX_VALUE, SpareMemory.NONE);
         return new Result(Objects.requireNonNull(summary.kvs()), summary.more(), scan.count(), view.revision(), false);
     }
 

@@ -12,8 +12,8 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/// Reads the key-values of one or more ranges, one range after the other and in chunks, so that unread data uses no
-/// memory. The caller first has the cursor [#measure] the result, because a response starts with its length.
+/// Reads the key-values of one or more ranges, one range after the other and in chunks, so that unread data uses only
+/// [SpareMemory]. The caller first has the cursor [#measure] the result, because a response starts with its length.
 ///
 /// Until it is closed, the cursor holds a [ReadPin], so neither a compaction nor a replacement of the file can affect
 /// it. Once that is evicted, reads throw [ScanAbortedException]. An aborted read closes the cursor.
@@ -47,8 +47,8 @@ public final class RangeCursor implements Closeable {
     private Versions versions = () -> null;
     private long remainingInPart;
 
-    /// Where `versions` stands between two reads. Null before the first, and for a sort, which keeps no position in
-    /// the index.
+    /// Where `versions` stands between two reads. Null before the first, and for a sort or a buffer, which keep no
+    /// position in the index.
     private byte @Nullable [] lastIndexKey;
 
     /// The number of key-values not yet returned.
@@ -69,6 +69,7 @@ public final class RangeCursor implements Closeable {
             }
         });
         pin.onRelease(() -> {
+            scans.forEach(RangeScan::dropBuffer);
             scans.clear();
             versions = () -> null;
             releaseSortMemory();
@@ -142,13 +143,15 @@ public final class RangeCursor implements Closeable {
     /// @param maxInlineBytes the size up to which the result is read at once; see [#allKvs]
     /// @param grantedSortBytes the memory that sorts may use
     /// @param release run when the cursor no longer uses that memory
-    public void measure(long maxInlineBytes, long grantedSortBytes, Runnable release) throws IOException {
+    /// @param spareMemory saves a result that is not read at once its second scan of the index
+    public void measure(long maxInlineBytes, long grantedSortBytes, Runnable release, SpareMemory spareMemory)
+            throws IOException {
         releaseSortMemory.set(release);
         remainingKvs = read(() -> {
             sortBytes = grantedSortBytes;
             var inlineKvs = new ArrayList<KeyValue>();
             for (var scan : scans) {
-                var summary = scan.summarize(maxInlineBytes - bytes, sortBytes);
+                var summary = scan.summarize(maxInlineBytes - bytes, sortBytes, spareMemory);
                 parts.add(new Part(summary.kvCount(), summary.bytes(), summary.more(), scan.count()));
                 kvCount += summary.kvCount();
                 bytes += summary.bytes();
@@ -217,7 +220,7 @@ public final class RangeCursor implements Closeable {
             chunk.add(kv);
         }
         if (!chunk.isEmpty()) {
-            lastIndexKey = versions.indexKey();
+            lastIndexKey = versions instanceof VersionBuffer ? null : versions.indexKey();
         }
         return chunk;
     }

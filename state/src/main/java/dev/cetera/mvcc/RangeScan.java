@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Reads one range from a view: scans it in either direction, filters, sorts, and applies the limit. Filters, results
@@ -32,6 +33,9 @@ final class RangeScan {
 
     private View view;
     private long count;
+
+    /// The versions of the result, if the scan that has measured it could keep them.
+    private @Nullable VersionBuffer buffer;
 
     /// @param view its index must be retained
     /// @param records must have all records of the position
@@ -79,56 +83,68 @@ final class RangeScan {
 
     /// Computes the size of the result. For unmodified key-values the index suffices.
     ///
-    /// @param maxInlineBytes the size up to which the result is read and kept
-    Summary summarize(long maxInlineBytes, long sortBytes) throws IOException {
+    /// @param maxInlineBytes the size up to which the result is read and returned
+    /// @param memory keeps the versions of a larger result for [#inOrder], until they are read or [#dropBuffer]
+    Summary summarize(long maxInlineBytes, long sortBytes, SpareMemory memory) throws IOException {
         if (spec.needsSort() && count() <= query.maxKeyValues()) {
             // The limit drops nothing, so the size does not depend on the order.
-            var unsorted = summarize(after(null), -1);
+            var unsorted = summarize(after(null), -1, SpareMemory.NONE);
+            dropBuffer();
             if (unsorted.bytes > maxInlineBytes) {
                 return unsorted;
             }
         }
-        return summarize(inOrder(sortBytes), maxInlineBytes);
+        return summarize(inOrder(sortBytes), maxInlineBytes, memory);
     }
 
-    private Summary summarize(Versions versions, long maxInlineBytes) throws IOException {
+    private Summary summarize(Versions versions, long maxInlineBytes, SpareMemory memory) throws IOException {
         long maxKvs = query.maxKeyValues();
         long kvCount = 0;
         long bytes = 0;
         int maxKvBytes = 0;
-        var unread = new ArrayList<KeyVersion>();
-        var kvs = new ArrayList<KeyValue>();
+        buffer = new VersionBuffer(memory);
         var version = versions.next();
         for (; version != null && kvCount < maxKvs; version = versions.next()) {
             kvCount++;
-            int kvBytes = spec.keysOnly() ? keyOnlyBytes(versions, version) : version.bytes();
+            var indexKey = spec.keysOnly() ? versions.indexKey() : null;
+            int kvBytes = spec.keysOnly() ? keyOnlyBytes(indexKey, version) : version.bytes();
             maxKvBytes = Math.max(maxKvBytes, kvBytes);
             bytes += KeyValue.repeatedFieldBytes(kvBytes);
-            if (bytes <= maxInlineBytes) {
-                var _ = spec.keysOnly() ? kvs.add(read(versions, version)) : unread.add(version);
-            } else {
-                // A long scan must not hold these while it is paused.
-                unread.clear();
-                kvs.clear();
+            if (buffer != null) {
+                buffer.add(version, indexKey);
+                if (bytes > maxInlineBytes && !buffer.tryReserve()) {
+                    dropBuffer();
+                }
             }
         }
         boolean more = version != null;
         if (!more && spec.filter() == null && kvCount < spec.order().candidates()) {
             count = kvCount;
         }
-        if (bytes > maxInlineBytes) {
-            return new Summary(kvCount, bytes, maxKvBytes, more, null);
-        }
-        for (var unreadVersion : unread) {
-            kvs.add(records.read(unreadVersion));
-        }
-        return new Summary(kvCount, bytes, maxKvBytes, more, kvs);
+        return new Summary(kvCount, bytes, maxKvBytes, more, bytes > maxInlineBytes ? null : readBuffer());
     }
 
-    private int keyOnlyBytes(Versions versions, KeyVersion version) throws IOException {
-        var indexKey = versions.indexKey();
+    private List<KeyValue> readBuffer() throws IOException {
+        var versions = Objects.requireNonNull(buffer);
+        buffer = null;
+        var kvs = new ArrayList<KeyValue>();
+        for (var version = versions.next(); version != null; version = versions.next()) {
+            kvs.add(read(versions, version));
+        }
+        return kvs;
+    }
+
+    /// Returns the memory of the versions that [#summarize] has kept.
+    void dropBuffer() {
+        if (buffer != null) {
+            buffer.clear();
+            buffer = null;
+        }
+    }
+
+    private int keyOnlyBytes(byte @Nullable [] indexKey, KeyVersion version) throws IOException {
         if (indexKey == null) {
-            return read(versions, version).encoded().length;
+            return records.read(version).withoutValue().encoded().length;
         }
         ScanMeter.chargeBytes(indexKey.length);
         return KeyValue.encodedBytes(
@@ -139,8 +155,11 @@ final class RangeScan {
                 version.lease());
     }
 
-    /// Starts an iteration in the order of the result, which continues beyond the limit.
+    /// Starts an iteration in the order of the result, which may continue beyond the limit.
     Versions inOrder(long sortBytes) {
+        if (buffer != null) {
+            return buffer;
+        }
         return spec.needsSort() ? new SortedVersions(() -> after(null), spec, records, sortBytes) : after(null);
     }
 

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest.SortOrder;
 import dev.cetera.api.etcdserverpb.RangeRequest.SortTarget;
+import dev.cetera.mvcc.FixedSpareMemory;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.RangeBatch;
 import dev.cetera.mvcc.RangeCursor;
@@ -95,7 +96,8 @@ final class RangeRequestsTest {
                         .isEqualTo(expected);
 
                 var cursor = open(machine, request);
-                cursor.measure(-1, random.nextLong(cursor.preferredSortBytes() + 1), () -> {});
+                var spareMemory = new FixedSpareMemory(random.nextInt(20_000));
+                cursor.measure(-1, random.nextLong(cursor.preferredSortBytes() + 1), () -> {}, spareMemory);
                 long bytes = expected.kvs().stream()
                         .mapToLong(KeyValue::repeatedFieldBytes)
                         .sum();
@@ -108,6 +110,7 @@ final class RangeRequestsTest {
                     streamed.addAll(chunk);
                 }
                 assertThat(streamed).as("%s", request).isEqualTo(expected.kvs());
+                assertThat(spareMemory.reservedBytes()).isZero();
             }
             assertThat(machine.state.backend().openTransactions()).isZero();
         });

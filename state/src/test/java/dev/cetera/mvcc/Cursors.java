@@ -9,11 +9,12 @@ import java.util.Comparator;
 final class Cursors {
     private Cursors() {}
 
-    static Outcome<RangeCursor> openAndMeasure(Store store, RangeSpec spec, long maxInlineBytes, long sortBytes)
+    /// @param memoryBytes the memory for a sort, and also the spare memory
+    static Outcome<RangeCursor> openAndMeasure(Store store, RangeSpec spec, long maxInlineBytes, long memoryBytes)
             throws IOException {
         var outcome = RangeCursor.open(store, spec);
         if (outcome instanceof Outcome.Success<RangeCursor>(var cursor)) {
-            cursor.measure(maxInlineBytes, sortBytes, () -> {});
+            cursor.measure(maxInlineBytes, memoryBytes, () -> {}, new FixedSpareMemory(memoryBytes));
         }
         return outcome;
     }

@@ -227,7 +227,7 @@ class ReadPinsTest {
         var afterThePut =
                 new RangePosition(RangeSpec.of(IndexFixture.ALL), store.view().revision(), 0, KEYS);
         var list = ((Outcome.Success<RangeCursor>) RangeCursor.open(store, store.view(), List.of(afterThePut))).value();
-        list.measure(0, 0, () -> {});
+        list.measure(0, 0, () -> {}, SpareMemory.NONE);
         fixture.compact();
         assertThat(store.pins().enforce(UNLIMITED)).isEmpty();
         assertLists(list, 0);

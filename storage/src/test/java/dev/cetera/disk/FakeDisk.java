@@ -69,6 +69,7 @@ public final class FakeDisk implements Disk {
     private long skippedSyncNumber;
     private long operations;
     private long syncs;
+    private long reads;
     private long capacityBytes = Long.MAX_VALUE;
     private boolean poweredOff;
 
@@ -185,6 +186,11 @@ public final class FakeDisk implements Disk {
     /// How many syncs there were, of files and directories.
     public synchronized long syncs() {
         return syncs;
+    }
+
+    /// Returns the number of reads of files, other than through mapped memory.
+    public synchronized long reads() {
+        return reads;
     }
 
     /// Makes the n-th sync from now (1 is the next) report success without syncing.
@@ -565,6 +571,7 @@ public final class FakeDisk implements Disk {
                 if (unreadablePaths.stream().anyMatch(matcher -> matcher.test(path))) {
                     throw ioError(path);
                 }
+                reads++;
                 return content.read(dst, position);
             }
         }

@@ -106,6 +106,10 @@ final class LeakChecks {
             return host + " still counts " + eventBytes + " bytes of events in flight, and " + responseBytes
                     + " of responses";
         }
+        long sortBytes = host.engine().sortMemory().usedBytes();
+        if (sortBytes != 0) {
+            return host + " still reserves " + sortBytes + " bytes for sorts and lists";
+        }
         var inFlightCounts = host.engine().inFlightCounts();
         return inFlightCounts.equals(InFlightCounts.ZERO) ? null : host + " still counts " + inFlightCounts;
     }

@@ -62,16 +62,14 @@ final class SlowReaders {
 
     private void list(Host host) {
         int incarnation = host.incarnation();
-        boolean descending = completedCount % 2 == 1;
-        var request = descending
-                ? ALL_KEYS.toBuilder()
-                        .setSortOrder(RangeRequest.SortOrder.DESCEND)
-                        .build()
-                : ALL_KEYS;
+        var request = ALL_KEYS.toBuilder()
+                .setSortOrder(completedCount % 2 == 1 ? RangeRequest.SortOrder.DESCEND : RangeRequest.SortOrder.NONE)
+                .setKeysOnly(completedCount % 3 == 2)
+                .build();
         host.node().range(request, Callback.andThen(Callback.noop(), response -> {
             var stream = response.stream();
             if (stream != null) {
-                new Reader(host, incarnation, response.revision(), descending, stream).pause();
+                new Reader(host, incarnation, response.revision(), request, stream).pause();
             }
         }));
     }
@@ -80,12 +78,12 @@ final class SlowReaders {
         private final Host host;
         private final int incarnation;
         private final long revision;
-        private final boolean descending;
+        private final RangeRequest request;
         private final StreamedRange stream;
         private final List<KeyValue> kvs = new ArrayList<>();
 
-        Reader(Host host, int incarnation, long revision, boolean descending, StreamedRange stream) {
-            this.descending = descending;
+        Reader(Host host, int incarnation, long revision, RangeRequest request, StreamedRange stream) {
+            this.request = request;
             this.host = host;
             this.incarnation = incarnation;
             this.revision = revision;
@@ -103,10 +101,13 @@ final class SlowReaders {
                 pause();
                 return;
             }
-            var expected = List.copyOf(referenceLog.model().keysAt(revision).values());
+            var expected = referenceLog.model().keysAt(revision).values().stream()
+                    .map(kv ->
+                            request.getKeysOnly() ? kv.toBuilder().clearValue().build() : kv)
+                    .toList();
             StateChecks.checkKeys(
                     "a slow reader of " + host + " at revision " + revision,
-                    descending ? expected.reversed() : expected,
+                    request.getSortOrder() == RangeRequest.SortOrder.DESCEND ? expected.reversed() : expected,
                     new RangeResult(kvs, kvs.size(), revision));
             completedCount++;
         }

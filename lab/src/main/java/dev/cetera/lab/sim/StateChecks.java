@@ -16,6 +16,7 @@ import dev.cetera.mvcc.RangeCursor;
 import dev.cetera.mvcc.RangeQuery;
 import dev.cetera.mvcc.RangeResult;
 import dev.cetera.mvcc.RangeSpec;
+import dev.cetera.mvcc.SpareMemory;
 import dev.cetera.mvcc.View;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -261,7 +262,7 @@ final class StateChecks {
             throw violation(host + " can't list revision " + revision + ": " + opened);
         }
         try (rangeCursor) {
-            rangeCursor.measure(0, 0, () -> {});
+            rangeCursor.measure(0, 0, () -> {}, SpareMemory.NONE);
         }
         check(
                 rangeCursor.bytes() == bytes,

@@ -77,13 +77,13 @@ record CursorResponses(SortMemory sortMemory, BlockingExecutor executor, long ma
         long sortBytes = cursor.preferredSortBytes();
         var immediateGrant = sortMemory.tryAcquire(sortBytes);
         if (immediateGrant != null) {
-            cursor.measure(maxInlineBytes, immediateGrant.bytes(), immediateGrant.release());
+            cursor.measure(maxInlineBytes, immediateGrant.bytes(), immediateGrant.release(), sortMemory.spare());
             return nextStep;
         }
         var closeOnError = withErrorCleanup(cursor::close, callback);
         return () -> sortMemory.acquire(sortBytes, Callback.andThen(closeOnError, grant -> {
             executor.continueScan(origin, withErrorCleanup(grant.release(), closeOnError), () -> {
-                cursor.measure(maxInlineBytes, grant.bytes(), grant.release());
+                cursor.measure(maxInlineBytes, grant.bytes(), grant.release(), sortMemory.spare());
                 return nextStep;
             });
         }));

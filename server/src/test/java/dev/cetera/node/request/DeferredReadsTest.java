@@ -137,6 +137,22 @@ final class DeferredReadsTest {
     }
 
     @Test
+    void unreadListsLeaveMostOfTheMemoryToSorts() throws Exception {
+        var callback = new RecordingCallback<RawRangeResponse>();
+        node.range(SORTED.toBuilder().setSortTarget(RangeRequest.SortTarget.KEY).build(), callback);
+        member.runUntilIdle();
+        try (var _ = Objects.requireNonNull(callback.values.getFirst().stream())) {
+            long listBytes = memory.usedBytes();
+            assertThat(listBytes).isPositive();
+
+            long rest = memory.limitBytes() / 8 - listBytes;
+            assertThat(memory.spare().tryReserve(rest + 1)).isFalse();
+            assertThat(memory.spare().tryReserve(rest)).isTrue();
+            memory.spare().release(rest);
+        }
+    }
+
+    @Test
     void shutdownFailsWaitingSortsWithStopped() throws Exception {
         exhaustMemory();
         var range = new RecordingCallback<RawRangeResponse>();
