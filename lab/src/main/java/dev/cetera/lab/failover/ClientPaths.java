@@ -1,5 +1,6 @@
 package dev.cetera.lab.failover;
 
+import dev.cetera.lab.cluster.Processes;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.failover.Route.PathKind;
 import dev.cetera.testkit.LoopbackPorts;

@@ -1,5 +1,6 @@
 package dev.cetera.lab.failover;
 
+import dev.cetera.lab.cluster.Processes;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;

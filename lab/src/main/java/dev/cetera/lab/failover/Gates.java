@@ -1,6 +1,7 @@
 package dev.cetera.lab.failover;
 
 import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Processes;
 import dev.cetera.lab.cluster.Signals;
 import dev.cetera.testkit.LoopbackPorts;
 import java.io.IOException;

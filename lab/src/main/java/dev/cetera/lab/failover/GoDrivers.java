@@ -2,6 +2,7 @@ package dev.cetera.lab.failover;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.cetera.lab.cluster.Processes;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
 import java.io.IOException;

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Processes;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.testkit.Await;

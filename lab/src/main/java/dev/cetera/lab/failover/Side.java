@@ -1,5 +1,6 @@
 package dev.cetera.lab.failover;
 
+import dev.cetera.lab.cluster.Processes;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.failover.Application.Call;
 import dev.cetera.lab.failover.Scenario.Length;
@@ -70,7 +71,7 @@ final class Side {
                     recoveries = runFault(deployment, workload, keys, paths.haproxy);
                 }
                 workload.finish();
-                processes.judge(routes, outcomes);
+                judgeProcesses(processes, routes, outcomes);
                 log("finished");
                 lockstep.awaitOtherSide();
                 var tallies = outcomes.tallies();
@@ -119,6 +120,22 @@ final class Side {
         // A lease whose renewals stopped with the fault needs this long to expire.
         sleepUntil(scenario.lockTtl().plusSeconds(1));
         return recoveries.get();
+    }
+
+    /// Records which processes of the routes still run. Any other one is the lab's own, and must not have exited.
+    private static void judgeProcesses(Processes processes, List<Route> routes, Outcomes outcomes) throws IOException {
+        for (var entry : processes.byName().entrySet()) {
+            boolean alive = entry.getValue().isAlive();
+            if (routes.stream().anyMatch(route -> route.subjects().contains(entry.getKey()))) {
+                outcomes.of(entry.getKey())
+                        .record(
+                                Verdict.KEEPS_RUNNING,
+                                alive,
+                                alive ? "" : "exit code " + entry.getValue().exitValue());
+            } else if (!alive) {
+                throw new IOException(entry.getKey() + " has exited");
+            }
+        }
     }
 
     private void startCalls(Workload workload, Duration offset, String phase, Call... calls)

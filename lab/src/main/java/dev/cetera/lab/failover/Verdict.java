@@ -7,6 +7,8 @@ import java.util.stream.Collectors;
 
 /// Compares the sides in one or more runs of a scenario. Immutable.
 record Verdict(List<Run> runs) {
+    static final String KEEPS_RUNNING = "process keeps running";
+
     /// A repetition takes further paths only while it has fewer routes. Its load is then too low to cause a difference.
     private static final int REPEATED_ROUTES = 8;
 
@@ -39,9 +41,8 @@ record Verdict(List<Run> runs) {
         /// Returns the proxies and client programs that exited on etcd's side.
         List<String> exitedBesideEtcd() {
             return etcd.tallies().entrySet().stream()
-                    .filter(entry ->
-                            Processes.KEEPS_RUNNING.equals(entry.getKey().expectation())
-                                    && entry.getValue().held() == 0)
+                    .filter(entry -> KEEPS_RUNNING.equals(entry.getKey().expectation())
+                            && entry.getValue().held() == 0)
                     .map(entry -> entry.getKey().subject())
                     .toList();
         }
