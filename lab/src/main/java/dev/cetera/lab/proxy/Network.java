@@ -53,7 +53,7 @@ public final class Network implements AutoCloseable {
         names.put(memberId.toLowerCase(Locale.ROOT), name);
     }
 
-    /// Attributes the lease requests of a process to `name`. etcd's do not name their sender, and would pass a cut.
+    /// Attributes the TLS connections and lease requests of a process to `name`. They would otherwise pass a cut.
     public void registerProcess(long pid, String name) {
         processNames.put(pid, name);
     }

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class PeerRequestInspector {
     private static final String SENDER_HEADER = "\r\nx-server-from:";
     private static final String LEASE_REQUEST = "POST /leases";
+    private static final String TLS_HANDSHAKE = "\026\003";
     private static final String SNAPSHOT_REQUEST = "post /raft/snapshot ";
     private static final String RESUMABLE_SNAPSHOT_REQUEST = "post /raft/snapshot/parts ";
 
@@ -25,9 +26,10 @@ final class PeerRequestInspector {
     private volatile boolean hasSnapshot;
     private boolean unreportedSnapshot;
 
-    static boolean startsLeaseRequest(byte[] bytes, int length) {
-        return new String(bytes, 0, Math.min(length, LEASE_REQUEST.length()), StandardCharsets.ISO_8859_1)
-                .equals(LEASE_REQUEST);
+    /// Returns whether the bytes start a lease request or a TLS handshake, neither of which names its sender.
+    static boolean hidesSender(byte[] bytes, int length) {
+        var start = new String(bytes, 0, Math.min(length, LEASE_REQUEST.length()), StandardCharsets.ISO_8859_1);
+        return start.equals(LEASE_REQUEST) || start.startsWith(TLS_HANDSHAKE);
     }
 
     void inspect(byte[] bytes, int length) {

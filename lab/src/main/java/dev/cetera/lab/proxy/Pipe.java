@@ -104,7 +104,7 @@ final class Pipe {
         String memberId = peerRequestInspector.pollSenderId();
         if (memberId != null) {
             proxyConnection.identify(memberId);
-        } else if (PeerRequestInspector.startsLeaseRequest(bytes, length)) {
+        } else if (PeerRequestInspector.hidesSender(bytes, length)) {
             proxyConnection.identifyByProcess();
         }
         if (peerRequestInspector.pollSnapshotStarted()) {

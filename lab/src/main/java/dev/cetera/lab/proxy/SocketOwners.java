@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Finds the local process at the other end of an IPv4 connection, in Linux's `/proc`.
+/// Finds the local process at the other end of a TCP connection, in Linux's `/proc`.
 final class SocketOwners {
     private SocketOwners() {}
 
@@ -21,12 +21,18 @@ final class SocketOwners {
                         ":%04X \\w+:%04X(?: +\\S+){6} +(\\d+)",
                         accepted.getPort(),
                         accepted.getLocalPort()))
-                .matcher(Files.readString(Path.of("/proc/net/tcp")));
+                .matcher(socketTable());
         if (!row.find()) {
             return Optional.empty();
         }
         var socket = Path.of("socket:[" + row.group(1) + "]");
         return pids.stream().filter(pid -> hasOpen(pid, socket)).findAny();
+    }
+
+    /// A JVM uses IPv6 sockets for IPv4 addresses too.
+    private static String socketTable() throws IOException {
+        var ipv6 = Path.of("/proc/net/tcp6");
+        return Files.readString(Path.of("/proc/net/tcp")) + (Files.exists(ipv6) ? Files.readString(ipv6) : "");
     }
 
     private static boolean hasOpen(long pid, Path target) {
