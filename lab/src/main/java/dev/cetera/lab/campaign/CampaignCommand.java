@@ -1,6 +1,7 @@
 package dev.cetera.lab.campaign;
 
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.kubernetes.KubernetesCommand;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -25,7 +26,8 @@ import picocli.CommandLine.Spec;
         name = "campaign",
         description = "Runs clusters of real processes under continuous load while injecting process, network, disk"
                 + " and clock faults, then checks all guarantees. Exits with 1 on a violation.",
-        mixinStandardHelpOptions = true)
+        mixinStandardHelpOptions = true,
+        subcommands = KubernetesCommand.class)
 public final class CampaignCommand implements Callable<Integer> {
     @Option(names = "--minutes", description = "Total duration in minutes (default: ${DEFAULT-VALUE}).")
     private double minutes = 5;

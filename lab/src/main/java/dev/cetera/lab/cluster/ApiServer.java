@@ -11,6 +11,8 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.stream.Stream;
 
 /// A real kube-apiserver on loopback, and an HTTP client with full permissions for it.
@@ -20,6 +22,7 @@ public final class ApiServer implements AutoCloseable {
     private final ClusterTls tls;
     private final Process process;
     private final Path log;
+    private final int port;
     private final String url;
     private final HttpClient http;
 
@@ -30,10 +33,10 @@ public final class ApiServer implements AutoCloseable {
         this(directory, tls, etcdEndpoint, tls);
     }
 
-    /// Starts the process with a separate certificate for its connection to the store.
-    public ApiServer(Path directory, ClusterTls tls, String etcdEndpoint, ClusterTls etcdTls) throws IOException {
+    /// Starts the process with a separate certificate for its connection to the store, and with more flags.
+    public ApiServer(Path directory, ClusterTls tls, String etcdEndpoint, ClusterTls etcdTls, String... flags)
+            throws IOException {
         this.tls = tls;
-        int port;
         try (var reservedPort = LoopbackPorts.reserve()) {
             port = reservedPort.getLocalPort();
         }
@@ -41,24 +44,25 @@ public final class ApiServer implements AutoCloseable {
         log = directory.resolve("kube-apiserver.log");
         http = HttpClient.newBuilder().sslContext(tls.forHttp()).build();
         var tokens = Files.writeString(directory.resolve("tokens.csv"), TOKEN + ",admin,1,system:masters\n");
-        process = new ProcessBuilder(
-                        ReferencePrograms.path("kubernetes-server", "kube-apiserver")
-                                .toString(),
-                        "--etcd-servers=" + etcdEndpoint,
-                        "--etcd-cafile=" + etcdTls.caFile(),
-                        "--etcd-certfile=" + etcdTls.certificate(),
-                        "--etcd-keyfile=" + etcdTls.key(),
-                        "--bind-address=127.0.0.1",
-                        "--advertise-address=127.0.0.1",
-                        "--endpoint-reconciler-type=none",
-                        "--secure-port=" + port,
-                        "--tls-cert-file=" + tls.certificate(),
-                        "--tls-private-key-file=" + tls.key(),
-                        "--token-auth-file=" + tokens,
-                        "--service-account-issuer=https://kubernetes.default.svc",
-                        "--service-account-key-file=" + tls.certificate(),
-                        "--service-account-signing-key-file=" + tls.key(),
-                        "--service-cluster-ip-range=10.96.0.0/24")
+        var command = new ArrayList<>(List.of(
+                ReferencePrograms.path("kubernetes-server", "kube-apiserver").toString(),
+                "--etcd-servers=" + etcdEndpoint,
+                "--etcd-cafile=" + etcdTls.caFile(),
+                "--etcd-certfile=" + etcdTls.certificate(),
+                "--etcd-keyfile=" + etcdTls.key(),
+                "--bind-address=127.0.0.1",
+                "--advertise-address=127.0.0.1",
+                "--endpoint-reconciler-type=none",
+                "--secure-port=" + port,
+                "--tls-cert-file=" + tls.certificate(),
+                "--tls-private-key-file=" + tls.key(),
+                "--token-auth-file=" + tokens,
+                "--service-account-issuer=https://kubernetes.default.svc",
+                "--service-account-key-file=" + tls.certificate(),
+                "--service-account-signing-key-file=" + tls.key(),
+                "--service-cluster-ip-range=10.96.0.0/24"));
+        command.addAll(List.of(flags));
+        process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
@@ -93,10 +97,10 @@ public final class ApiServer implements AutoCloseable {
         return send("POST", path, json);
     }
 
-    /// Returns the HTTP status.
+    /// Sends a request, in which PATCH is a merge patch. Returns the HTTP status.
     public int send(String method, String path, String json) throws IOException, InterruptedException {
-        var request =
-                request(path).header("Content-Type", "application/json").method(method, BodyPublishers.ofString(json));
+        var type = method.equals("PATCH") ? "application/merge-patch+json" : "application/json";
+        var request = request(path).header("Content-Type", type).method(method, BodyPublishers.ofString(json));
         return http.send(request.build(), BodyHandlers.discarding()).statusCode();
     }
 
@@ -114,6 +118,10 @@ public final class ApiServer implements AutoCloseable {
                 clusters: [{name: test, cluster: {server: "%s", certificate-authority: "%s"}}]
                 users: [{name: admin, user: {token: %s}}]
                 """.formatted(url, tls.caFile(), TOKEN);
+    }
+
+    public int port() {
+        return port;
     }
 
     public String log() throws IOException {

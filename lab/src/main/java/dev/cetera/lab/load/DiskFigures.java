@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// The disk use of a running member. Stateless.
-final class DiskFigures {
+public final class DiskFigures {
     /// The field index in a block device's `stat` file.
     private static final int SECTORS_WRITTEN = 6;
 
@@ -17,7 +17,7 @@ final class DiskFigures {
 
     /// Returns the size of a file, or of all files below a directory. A file that is missing, or is deleted meanwhile,
     /// counts as 0.
-    static long size(Path path) {
+    public static long size(Path path) {
         File[] children = path.toFile().listFiles();
         if (children == null) {
             return path.toFile().length();
