@@ -35,7 +35,8 @@ final class Peer {
                 id,
                 peerContext.time(),
                 peerContext.log(),
-                () -> peerContext.metrics().cluster.recordDisconnect(id));
+                () -> peerContext.metrics().cluster.recordDisconnect(id),
+                this::hasAllStreams);
         picker = new UrlPicker(urls);
         pipeline = new Pipeline(id, status, picker, peerContext, loop);
         appendWriter = new StreamWriter(id, StreamType.APPEND, status, peerContext);
@@ -82,6 +83,13 @@ final class Peer {
         if (!appendReader.isEstablished() && !messageReader.isEstablished()) {
             peerContext.raftReceiver().disconnected(id);
         }
+    }
+
+    boolean hasAllStreams() {
+        return appendWriter.isAttached()
+                && messageWriter.isAttached()
+                && appendReader.isEstablished()
+                && messageReader.isEstablished();
     }
 
     boolean supportsFailover() {

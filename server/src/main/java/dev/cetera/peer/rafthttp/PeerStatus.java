@@ -3,14 +3,18 @@ package dev.cetera.peer.rafthttp;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.loop.TimeSource;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
 
 /// Tracks whether a peer is reachable. A success on any channel makes it active, and a failure on any channel makes it
-/// inactive. Guarded by itself.
+/// inactive unless all streams are established. Those carry every later message, so no success would follow.
+///
+/// Guarded by itself.
 final class PeerStatus {
     private final String idText;
     private final TimeSource time;
     private final MergeLogger log;
     private final Runnable onDisconnect;
+    private final BooleanSupplier hasAllStreams;
 
     @GuardedBy("this")
     private OptionalLong activeSinceNanos = OptionalLong.empty();
@@ -18,7 +22,8 @@ final class PeerStatus {
     /// Whether the peer's latest stream request announced the failover extensions.
     volatile boolean supportsFailover;
 
-    PeerStatus(long id, TimeSource time, MergeLogger log, Runnable onDisconnect) {
+    PeerStatus(long id, TimeSource time, MergeLogger log, Runnable onDisconnect, BooleanSupplier hasAllStreams) {
+        this.hasAllStreams = hasAllStreams;
         this.onDisconnect = onDisconnect;
         this.idText = Long.toHexString(id);
         this.time = time;
@@ -32,7 +37,7 @@ final class PeerStatus {
         }
     }
 
-    /// Marks the peer inactive and logs the failure.
+    /// Logs a failure, and marks the peer inactive if a stream is missing.
     ///
     /// @param source the channel, such as `stream MsgApp v2`
     /// @param action the operation that failed: dial, read, write, heartbeat or post
@@ -42,8 +47,11 @@ final class PeerStatus {
             log.debug(text);
             return;
         }
-        onDisconnect.run();
         log.error(text);
+        if (hasAllStreams.getAsBoolean()) {
+            return;
+        }
+        onDisconnect.run();
         log.info("peer " + idText + " became inactive (message send to peer failed)");
         activeSinceNanos = OptionalLong.empty();
     }

@@ -25,7 +25,8 @@ final class Remote {
                 id,
                 peerContext.time(),
                 peerContext.log(),
-                () -> peerContext.metrics().cluster.recordDisconnect(id));
+                () -> peerContext.metrics().cluster.recordDisconnect(id),
+                () -> false);
         pipeline = new Pipeline(id, status, new UrlPicker(urls), peerContext, loop);
     }
 

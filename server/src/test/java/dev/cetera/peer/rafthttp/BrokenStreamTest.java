@@ -209,7 +209,13 @@ final class BrokenStreamTest {
         var urls = new UrlPicker(List.of(new PeerUrl("http", "two", serverSocket.getLocalPort())));
         var loop = eventLoops.clientLoops().next();
         var reader = new StreamReader(
-                2, StreamType.MESSAGE, new PeerStatus(2, time, log, () -> {}), urls, peerContext, loop, () -> {});
+                2,
+                StreamType.MESSAGE,
+                new PeerStatus(2, time, log, () -> {}, () -> false),
+                urls,
+                peerContext,
+                loop,
+                () -> {});
         loop.execute(reader::start);
         serverSocket.setSoTimeout((int) TIMEOUT.toMillis());
         try (var socket = serverSocket.accept()) {

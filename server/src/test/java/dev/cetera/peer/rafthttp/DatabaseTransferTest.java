@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
@@ -220,6 +221,20 @@ final class DatabaseTransferTest {
         assertOutcome(source, "2 failed");
         await("the receiver gives it up", TIMEOUT, () -> receiver.raftReceiver.abandonedSinks.get() == 1);
         assertThat(receiver.raftReceiver.databases).isEmpty();
+    }
+
+    @Test
+    void failedRequestLeavesAPeerWithAllStreamsActive() {
+        await(
+                "all streams",
+                TIMEOUT,
+                () -> Objects.requireNonNull(sender.peerTransport.peer(2)).hasAllStreams());
+        var source = new ByteArraySource(randomBytes(10), 20);
+
+        sender.peerTransport.sendSnapshot(new OutgoingSnapshot(snapshotMessage(2), source));
+
+        assertOutcome(source, "2 failed");
+        assertThat(sender.peerTransport.activeSince(2)).isPresent();
     }
 
     @Test
