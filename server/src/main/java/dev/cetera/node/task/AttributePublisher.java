@@ -7,6 +7,7 @@ import dev.cetera.cluster.Members;
 import dev.cetera.cluster.Membership;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.LogEvent;
+import dev.cetera.logs.LogLevel;
 import dev.cetera.loop.RetryGuard;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Callback;
@@ -125,6 +126,7 @@ final class AttributePublisher {
 
             @Override
             public void onError(Refusal error) {
+                logFailure(error);
                 retryGuard.end();
             }
         };
@@ -159,8 +161,26 @@ final class AttributePublisher {
         }
     }
 
+    private String attributesText() {
+        return "{Name:" + config.name() + " ClientURLs:[" + String.join(" ", config.clientUrls()) + "]}";
+    }
+
+    private void logFailure(Refusal error) {
+        if (!isPublished && error != Refusal.STOPPED) {
+            LOG.log(
+                    LogLevel.WARNING,
+                    "publish error: " + error.text(),
+                    LogEvent.of("failed to publish local member to cluster through raft")
+                            .withId("local-member-id", memberId)
+                            .with("local-member-attributes", attributesText())
+                            .withDuration("publish-timeout", config.requestTimeoutNanos())
+                            .with("caught-up", caughtUp)
+                            .with("error", error.text()));
+        }
+    }
+
     private void logPublished() {
-        var attributes = "{Name:" + config.name() + " ClientURLs:[" + String.join(" ", config.clientUrls()) + "]}";
+        var attributes = attributesText();
         var event = LogEvent.of("published local member to cluster through raft")
                 .withId("local-member-id", memberId)
                 .with("local-member-attributes", attributes);
