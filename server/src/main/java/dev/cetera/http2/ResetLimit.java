@@ -16,15 +16,15 @@ final class ResetLimit extends Http2FrameListenerDecorator {
     /// The maximum number of resets per window: 1,000 a second, which may arrive in one burst.
     static final int MAX_RESETS = 10_000;
 
-    private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(10);
-
+    private final long windowNanos;
     private final Http2ConnectionHandler handler;
     private long windowStartNanos = System.nanoTime();
     private int resets;
 
-    ResetLimit(Http2ConnectionHandler handler) {
+    ResetLimit(Http2ConnectionHandler handler, long windowMillis) {
         super(handler.decoder().frameListener());
         this.handler = handler;
+        this.windowNanos = TimeUnit.MILLISECONDS.toNanos(windowMillis);
     }
 
     @Override
@@ -51,7 +51,7 @@ final class ResetLimit extends Http2FrameListenerDecorator {
 
     private void count() throws Http2Exception {
         long now = System.nanoTime();
-        if (now - windowStartNanos > WINDOW_NANOS) {
+        if (now - windowStartNanos > windowNanos) {
             windowStartNanos = now;
             resets = 0;
         }

@@ -25,8 +25,8 @@ public final class StreamResetEncoder implements Http2LifecycleManager {
 
     /// Installs the encoder and a [ResetLimit]. Must be called after the handler is added to its pipeline, because
     /// the handler then installs itself as the lifecycle manager.
-    public static void install(Http2ConnectionHandler handler) {
-        var resetLimit = new ResetLimit(handler);
+    public static void install(Http2ConnectionHandler handler, long resetWindowMillis) {
+        var resetLimit = new ResetLimit(handler, resetWindowMillis);
         handler.decoder().frameListener(resetLimit);
         handler.encoder().lifecycleManager(new StreamResetEncoder(handler, resetLimit));
     }

@@ -143,7 +143,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         ctx.pipeline().addAfter(ctx.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpcHandler));
         ctx.fireUserEventTriggered(InternalProtocolNegotiationEvent.withAttributes(
                 InternalProtocolNegotiationEvent.getDefault(), streamDemultiplexer.attributes()));
-        StreamResetEncoder.install(grpcHandler);
+        StreamResetEncoder.install(grpcHandler, context.timeouts().resetWindowMillis());
         ctx.pipeline().addAfter(ctx.name(), null, new IdleStreamFilter());
         ctx.pipeline().remove(this); // forwards the buffered bytes
     }

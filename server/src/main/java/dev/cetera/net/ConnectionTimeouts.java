@@ -8,6 +8,11 @@ import dev.cetera.memory.StallClock;
 /// @param requestMillis the time to send a complete HTTP request; several times as much is allowed for reading the end
 ///     of a response and sending the next request
 /// @param readMillis the time that a client may go without reading any part of a large response
-public record ConnectionTimeouts(long firstBytesMillis, long requestMillis, long readMillis) {
+/// @param resetWindowMillis the time over which the resets of HTTP/2 streams are counted
+public record ConnectionTimeouts(long firstBytesMillis, long requestMillis, long readMillis, long resetWindowMillis) {
     public static final ConnectionTimeouts DEFAULT = new ConnectionTimeouts(10_000, 60_000, StallClock.TIMEOUT_MILLIS);
+
+    public ConnectionTimeouts(long firstBytesMillis, long requestMillis, long readMillis) {
+        this(firstBytesMillis, requestMillis, readMillis, 10_000);
+    }
 }

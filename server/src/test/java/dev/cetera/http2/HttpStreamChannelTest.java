@@ -38,7 +38,7 @@ final class HttpStreamChannelTest {
                 .frameListener(new Http2FrameAdapter())
                 .build();
         var channel = new EmbeddedChannel(new StuckSocket(), handler);
-        StreamResetEncoder.install(handler);
+        StreamResetEncoder.install(handler, Long.MAX_VALUE);
         handler.encoder().flowController().initialWindowSize(0);
         var _ = handler.connection().remote().createStream(1, false);
         var session = SSLContext.getDefault().createSSLEngine().getSession();

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.listener.TestServer;
+import dev.cetera.net.ConnectionTimeouts;
 import io.netty.handler.codec.http2.Http2Error;
 import java.nio.ByteBuffer;
 import java.util.logging.Level;
@@ -18,12 +19,15 @@ import org.junit.jupiter.api.Test;
 final class ResetLimitTest {
     private static final int BATCH = 500;
 
+    /// All resets count together, however slow the machine is.
+    private static final ConnectionTimeouts ONE_WINDOW = new ConnectionTimeouts(60_000, 60_000, 60_000, Long.MAX_VALUE);
+
     /// Go's `KeepAliveOnce` reads one response and cancels its stream.
     @Test
     void cancellingAfterTheResponseDoesNotCount() throws Exception {
         var request = FrameClient.withGrpcPrefix(
                 LeaseKeepAliveRequest.newBuilder().setID(1).build());
-        try (var server = new TestServer();
+        try (var server = new TestServer(ONE_WINDOW);
                 var client = new FrameClient(server.address())) {
             client.sendFrame(WINDOW_UPDATE, 0, 1 << 24);
             for (int first = 0; first <= ResetLimit.MAX_RESETS + BATCH; first += BATCH) {
@@ -45,10 +49,10 @@ final class ResetLimitTest {
 
     @Test
     void resetsForMalformedFramesCloseTheConnection() throws Exception {
-        // A stack trace for each reset would keep their rate below the limit.
+        // gRPC logs a stack trace for each reset.
         var grpcLogger = Logger.getLogger("io.grpc.netty.NettyServerHandler");
         grpcLogger.setLevel(Level.OFF);
-        try (var server = new TestServer();
+        try (var server = new TestServer(ONE_WINDOW);
                 var client = new FrameClient(server.address())) {
             for (int i = 0; i <= ResetLimit.MAX_RESETS; i++) {
                 client.sendHeaders(2 * i + 1, callHeaders("KV/Range").add("connection", "close"), 0);

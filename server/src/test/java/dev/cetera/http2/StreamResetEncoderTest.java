@@ -17,7 +17,7 @@ final class StreamResetEncoderTest {
                 .frameListener(new Http2FrameAdapter())
                 .build();
         var channel = new EmbeddedChannel(handler);
-        StreamResetEncoder.install(handler);
+        StreamResetEncoder.install(handler, Long.MAX_VALUE);
         handler.encoder().flowController().initialWindowSize(0);
         var stream = handler.connection().remote().createStream(1, false);
         var ctx = channel.pipeline().context(handler);
