@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -91,7 +92,7 @@ public final class Wal implements Closeable {
 
     private HardState hardState;
     private boolean unsynced;
-    private long bytesWritten;
+    private final AtomicLong bytesWritten = new AtomicLong();
     private @Nullable Throwable failure;
 
     /// The state from which appending resumes.
@@ -408,9 +409,9 @@ public final class Wal implements Closeable {
         spare.prepare();
     }
 
-    /// Returns the number of bytes written since the WAL was opened.
+    /// Returns the number of bytes written since the WAL was opened. Thread-safe.
     public long bytesWritten() {
-        return bytesWritten;
+        return bytesWritten.get();
     }
 
     /// Syncs and closes the WAL. The sync is skipped after an earlier failure.
@@ -458,7 +459,7 @@ public final class Wal implements Closeable {
         if (frames.size() > bytes) {
             int written = frames.drainTo(lockedSegments.getLast().file(), position);
             position += written;
-            bytesWritten += written;
+            bytesWritten.addAndGet(written);
         }
     }
 
