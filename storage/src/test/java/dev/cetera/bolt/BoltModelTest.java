@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
 /// Random work on a bolt file against [BoltModel], with readers that stay open over many commits.
@@ -23,15 +24,23 @@ class BoltModelTest {
     @Test
     void randomOperationsMatchTreeMapModel() throws IOException {
         for (long seed : Seeds.range(0, SEEDS)) {
-            run(seed);
+            run(seed, options -> options);
         }
     }
 
-    private static void run(long seed) throws IOException {
+    /// etcd creates such files on some arm64 kernels.
+    @Test
+    void pagesOf64KiBMatchTreeMapModel() throws IOException {
+        for (long seed : Seeds.range(0, 4)) {
+            run(seed, options -> options.withPageSize(64 << 10));
+        }
+    }
+
+    private static void run(long seed, UnaryOperator<BoltOptions> customizer) throws IOException {
         var random = new Random(seed);
         var disk = new FakeDisk(seed);
         disk.put(Path.of("/d/other"), new byte[0]);
-        var options = BoltModel.randomOptions(random);
+        var options = customizer.apply(BoltModel.randomOptions(random));
         var bolt = Bolt.open(disk, FILE, options);
         var model = new BoltModel();
         List<Reader> readers = new ArrayList<>();
