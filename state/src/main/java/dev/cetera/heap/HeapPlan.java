@@ -60,7 +60,7 @@ public record HeapPlan(long heapBytes) {
         return heapBytes() - runtime.totalMemory() + runtime.freeMemory();
     }
 
-    /// The budgets, which `docs/limits.md` lists.
+    /// The budgets. `docs/limits.md` lists those that clients meet.
     public enum Budget {
         // Pooled: the guaranteed parts, and the most parts
         REQUESTS(Use.SERVING, 6, 32),
