@@ -330,7 +330,7 @@ public final class Main {
                 && release.equals(Releases.DEFAULT)
                 && !config.settings().isSet(MemberSetting.INITIAL_CLUSTER_RELEASE)
                 && config.settings().get(MemberSetting.PROXY).equals("off")) {
-            LOG.notice("the new cluster has the default release " + release.shortText()
+            LOG.notice("if this member bootstraps a cluster, that has the default release " + release.shortText()
                     + "; for another, create it with --initial-cluster-release=latest (" + Releases.NEWEST.shortText()
                     + "), or run 'ceteractl cluster upgrade latest' later");
         }
