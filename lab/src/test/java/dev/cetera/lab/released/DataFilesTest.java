@@ -346,8 +346,9 @@ class DataFilesTest {
     private static String ceteractl(String... arguments) {
         var output = new ByteArrayOutputStream();
         var out = new PrintStream(output, true, UTF_8);
+        var variables = Map.of("ETCDCTL_DIAL_TIMEOUT", "30s");
         var terminal =
-                new Terminal(InputStream.nullInputStream(), out, out, Map.of(), Optional::empty, _ -> {}, () -> 80);
+                new Terminal(InputStream.nullInputStream(), out, out, variables, Optional::empty, _ -> {}, () -> 80);
 
         int exitCode = new Ctl(terminal).run(List.of(arguments));
 
