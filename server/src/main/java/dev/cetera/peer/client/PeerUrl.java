@@ -49,7 +49,7 @@ public record PeerUrl(String scheme, String host, int port) {
     }
 
     /// Returns whether connections use TLS.
-    boolean isSecure() {
+    public boolean isSecure() {
         return scheme.equals("https") || scheme.equals("unixs");
     }
 

@@ -35,6 +35,9 @@ final class StreamReader {
     /// A pause lasts at most this fraction of the time after which either side gives up the connection.
     private static final int PAUSE_DIVISOR = 4;
 
+    /// How many requests one connection may carry. The next dial can reach another URL or address.
+    private static final int MAX_REQUESTS_PER_CONNECTION = 10;
+
     private final long peerId;
     private final StreamType type;
     private final PeerStatus status;
@@ -125,6 +128,7 @@ final class StreamReader {
         private final boolean followsStream;
         private @Nullable Channel channel;
         private @Nullable FrameReader frameReader;
+        private int requests;
         private int statusCode;
         private String clusterId = "";
         private final StringBuilder errorBody = new StringBuilder();
@@ -154,11 +158,20 @@ final class StreamReader {
                 var _ = newChannel.close();
                 return;
             }
+            sendRequest(newChannel, targetUrl);
+        }
+
+        private void sendRequest(Channel connection, PeerUrl targetUrl) {
+            if (finished) {
+                return;
+            }
+            requests++;
+            errorBody.setLength(0);
             var request = peerContext.requestFactory().stream(targetUrl, type, peerId);
             if (peerContext.raftReceiver().supportsFailover()) {
                 request.headers().set(RequestFactory.FAILOVER, 1);
             }
-            var _ = newChannel.writeAndFlush(request);
+            var _ = connection.writeAndFlush(request);
         }
 
         @Override
@@ -287,14 +300,29 @@ final class StreamReader {
                     peerContext.raftReceiver().removed(peerId);
                 }
                 case 404 ->
-                    dialFailed("peer " + idText() + " failed to find local node "
+                    repeatRequest("peer " + idText() + " failed to find local node "
                             + Long.toHexString(peerContext.raftReceiver().memberId()));
                 case 412 -> {
                     dialFailed(PostResponse.logPreconditionFailure(
                             errorBody.toString(), clusterId, peerId, peerContext, "peer"));
                 }
+                case 503 -> repeatRequest("unhandled http status " + statusCode);
                 default -> dialFailed("unhandled http status " + statusCode);
             }
+        }
+
+        /// Repeats a request that a starting peer has refused, on the same connection if that uses TLS. A handshake
+        /// for every retry of every stream would take the CPU time that the peer needs to start.
+        private void repeatRequest(String reason) {
+            var connection = channel;
+            if (connection == null || url == null || !url.isSecure() || requests == MAX_REQUESTS_PER_CONNECTION) {
+                dialFailed(reason);
+                return;
+            }
+            status.deactivate(type.logName, "dial", reason);
+            long delayNanos = peerContext.options().retryDelayNanos();
+            var targetUrl = url;
+            var _ = loop.schedule(() -> sendRequest(connection, targetUrl), delayNanos, TimeUnit.NANOSECONDS);
         }
 
         /// Retries without logging, because the peer's version is too old to support streams.

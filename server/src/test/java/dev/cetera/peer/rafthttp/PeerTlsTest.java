@@ -1,6 +1,7 @@
 package dev.cetera.peer.rafthttp;
 
 import static dev.cetera.testkit.Await.await;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -23,16 +24,22 @@ import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import dev.cetera.tls.TestCa.SignedCertificate;
 import dev.cetera.tls.TlsPolicy;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests peer connections over TLS.
 class PeerTlsTest {
@@ -43,6 +50,7 @@ class PeerTlsTest {
     Path directory;
 
     private final List<AutoCloseable> closeables = new ArrayList<>();
+    private final AtomicInteger mostStreamRequestsOnAConnection = new AtomicInteger();
     private EventLoops eventLoops;
     private TestCa ca;
     private SignedCertificate peerCertificate;
@@ -80,9 +88,22 @@ class PeerTlsTest {
                 "https",
                 clientTls(peerCertificate),
                 channel -> List.of(
-                        tls.newHandler(channel.alloc(), Protocols.HTTP_1, eventLoops.handshakeExecutor(), 5000)));
+                        tls.newHandler(channel.alloc(), Protocols.HTTP_1, eventLoops.handshakeExecutor(), 5000),
+                        new StreamRequestCounter()));
         closeables.add(member);
         return member;
+    }
+
+    private final class StreamRequestCounter extends ChannelInboundHandlerAdapter {
+        private int requests;
+
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object message) {
+            if (((ByteBuf) message).toString(US_ASCII).startsWith("GET " + RequestFactory.STREAM_PATH)) {
+                mostStreamRequestsOnAConnection.accumulateAndGet(++requests, Math::max);
+            }
+            ctx.fireChannelRead(message);
+        }
     }
 
     private HttpPeerClient newClient(SignedCertificate certificate) throws IOException {
@@ -104,6 +125,25 @@ class PeerTlsTest {
 
     private static Member memberAt(PeerServer server) {
         return Member.of(2, List.of("https://127.0.0.1:" + server.address().getPort()), "two");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void refusedStreamIsRequestedAgainWithoutAHandshake(boolean hasStarted) throws IOException {
+        var member = member(1);
+        var joiner = member(2);
+        if (hasStarted) {
+            joiner.start(joiner.asMember());
+        }
+        member.start(member.asMember(), joiner.asMember());
+
+        await("a connection is reused", TIMEOUT, () -> mostStreamRequestsOnAConnection.get() > 2);
+
+        if (!hasStarted) {
+            joiner.start();
+        }
+        joiner.setMembers(member.asMember(), joiner.asMember());
+        await("the stream is established", TIMEOUT, () -> member.peerTransport.receivesFrom(2));
     }
 
     @Test
