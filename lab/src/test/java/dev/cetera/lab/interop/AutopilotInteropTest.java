@@ -40,7 +40,7 @@ class AutopilotInteropTest {
 
     @Test
     void membersWipedOneByOneRejoinAndNeverFormASecondCluster() throws Exception {
-        var tls = ClusterTls.generateRsa(Files.createDirectory(scope.directory().resolve("tls")));
+        var tls = ClusterTls.generateEc(Files.createDirectory(scope.directory().resolve("tls")));
         ctlFlags = List.of("--cacert=" + tls.caFile(), "--cert=" + tls.certificate(), "--key=" + tls.key());
         var cluster = scope.closing(Cluster.withTls(tls, scope.directory(), 3, LATEST))
                 .start(List.of(CETERA, CETERA, CETERA));
