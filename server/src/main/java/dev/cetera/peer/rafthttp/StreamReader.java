@@ -197,7 +197,8 @@ final class StreamReader {
                 return;
             }
             var version = Version.parse(response.headers().get(RequestFactory.SERVER_VERSION, "2.0.0"));
-            if (!Feature.PEER_STREAMS.in(version)) {
+            // A member that is starting reports no version.
+            if (response.status().code() != 503 && !Feature.PEER_STREAMS.in(version)) {
                 handleUnsupportedVersion();
                 return;
             }
