@@ -11,6 +11,8 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -45,6 +47,9 @@ final class Churn implements AutoCloseable {
     private final AtomicLong failures = new AtomicLong();
     private final AtomicLong startedPods = new AtomicLong();
     private final AtomicLong finishedJobPods = new AtomicLong();
+
+    /// The indexes of the ConfigMaps that were read back and updated since [#awaitProgress] began.
+    private final Set<Integer> checkedMaps = ConcurrentHashMap.newKeySet();
 
     /// The round of each ConfigMap's last acknowledged update. Confined to that task.
     private final long[] acknowledged = new long[CONFIG_MAPS];
@@ -161,12 +166,16 @@ final class Churn implements AutoCloseable {
         write("PUT", path, """
                 {"metadata": {"name": "map-%d", "resourceVersion": %s}, "data": {"round": "%d", "padding": "%s"}}""".formatted(index, Tools.field(stored, "metadata.resourceVersion"), round, PADDING));
         acknowledged[index] = round;
+        checkedMaps.add(index);
     }
 
-    /// Waits until more pods of Deployments and of Jobs have been created and scheduled, which needs working watches.
+    /// Waits until more pods of Deployments and of Jobs have been created and scheduled, which needs working watches,
+    /// and until every ConfigMap has been checked.
     void awaitProgress() {
         long started = startedPods.get();
         long finished = finishedJobPods.get();
+        checkedMaps.clear();
+        Await.await("all ConfigMaps are checked", Duration.ofMinutes(2), () -> checkedMaps.size() == CONFIG_MAPS);
         Await.await(
                 "new pods are scheduled",
                 Duration.ofMinutes(2),

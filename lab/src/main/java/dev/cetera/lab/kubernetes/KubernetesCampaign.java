@@ -94,6 +94,9 @@ final class KubernetesCampaign {
             store.moveLeader(leads ? target : observed);
             inject(faults[index], target);
             store.awaitHealthyVoters();
+            if (faults[index] == Fault.LOST_DISK) {
+                store.expectNewId(target);
+            }
             check(faults[index] + ", " + target.name() + (leads ? " as leader" : " as follower"));
             if (index == faults.length - 1) {
                 trend.sampleLog(observed);
@@ -122,6 +125,9 @@ final class KubernetesCampaign {
             member.terminate();
             store.launchAsCetera(member);
             store.awaitServing();
+            if (member == observed && store.revision() >= LARGE_REVISION) {
+                throw new IOException("the revision passed 2^32 before the first migration had ended");
+            }
             check("migration of " + member.name());
         }
     }
@@ -142,8 +148,12 @@ final class KubernetesCampaign {
                 }
             }
             case CUT_LINK -> {
+                long logOffset = target.logLength();
                 network.setBetween(observed.name(), target.name(), Conditions.SILENT);
                 Thread.sleep(FAULT_LENGTH);
+                if (!target.logFrom(logOffset).contains("became inactive")) {
+                    throw new IOException(target.name() + " has not noticed the cut");
+                }
                 network.heal();
             }
             case DEFRAGMENTATION -> tools.run(store.etcdctl(target), "defrag");
@@ -159,6 +169,7 @@ final class KubernetesCampaign {
         checkProcesses(step);
         churn.awaitProgress();
         store.checkHashes();
+        store.checkIds();
         checkProcesses(step);
         if (!churn.violations().isEmpty()) {
             throw new AssertionError(step + ": " + churn.violations());

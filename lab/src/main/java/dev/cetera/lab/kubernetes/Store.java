@@ -27,6 +27,7 @@ final class Store implements AutoCloseable {
     private final Path caFile;
     private final Path certificates;
     private final Map<Member, String> peerUrls = new HashMap<>();
+    private final Map<Member, String> ids = new HashMap<>();
 
     Store(Tools tools, Network network) throws IOException {
         this.tools = tools;
@@ -193,6 +194,20 @@ final class Store implements AutoCloseable {
                                 .results()
                                 .count()
                         == 3);
+    }
+
+    void expectNewId(Member member) {
+        ids.remove(member);
+    }
+
+    /// Checks that autopilot has replaced no member since the last call, which would hide damage or a divergence.
+    void checkIds() throws IOException, InterruptedException {
+        for (var member : cluster.members()) {
+            var id = status(member, "header.member_id");
+            if (!ids.computeIfAbsent(member, _ -> id).equals(id)) {
+                throw new AssertionError(member.name() + " was replaced, although it had its data");
+            }
+        }
     }
 
     /// Compares the members' hashes. Those with different compaction revisions cannot be compared, and are read again.
