@@ -35,9 +35,9 @@ final class ResourceTrend {
         add("log per cycle, kB", (logBytes - previous) / 1e3);
     }
 
-    private static long count(Member member, String folder) throws IOException {
+    private static int count(Member member, String folder) throws IOException {
         try (var entries = Files.list(Path.of("/proc/" + member.pid(), folder))) {
-            return entries.count();
+            return Math.toIntExact(entries.count());
         }
     }
 
