@@ -39,13 +39,13 @@ final class ControlPlane implements AutoCloseable {
     }
 
     private ApiServer startApiServer() throws IOException {
-        // With the default TTL of an hour, the store would grow for half of the campaign.
+        // A new leader restarts all leases, so events expire only if their TTL is below the pause between faults.
         var server = new ApiServer(
                 Files.createTempDirectory(directory, "api-"),
                 tls,
                 store.endpoints(),
                 store.clientTls(),
-                "--event-ttl=10m");
+                "--event-ttl=60s");
         Runtime.getRuntime().addShutdownHook(new Thread(server::close));
         server.awaitReady();
         return server;
