@@ -3,10 +3,10 @@
 /// the only place that defines the permissions a request requires, at every nesting level of a transaction. A member
 /// checks them before it proposes or reads, and `apply` checks them again before it changes state.
 ///
-/// The two checks differ. At apply time all members, including those running etcd 3.3, must reject the same requests,
-/// so etcd 3.3's rules are used, with their gaps. The gaps are closed when a request is received, where each member
-/// decides independently. An admitted request carries the auth revision at which it was authorized, and is rejected if
-/// it is applied at another revision.
+/// The two checks differ. At apply time all members, including those running etcd, must reject the same requests, so
+/// the rules of the etcd members' release are used, with their gaps. The gaps are closed when a request is received,
+/// where each member decides independently. An admitted request carries the auth revision at which it was authorized,
+/// and is rejected if it is applied at another revision.
 ///
 /// The package does not write to storage (it returns rows to `apply`) and reads no clock. It reports token changes to a
 /// [TokenListener].

@@ -4,8 +4,8 @@
 /// linearizable reads through [LinearizableReads], and peer messages through [InboundMessageFilter]; these three bound
 /// the work that can be queued.
 ///
-/// The "raft" loop never touches the disk, so a stalled sync does not stop ticks. Each request is proposed at most
-/// once.
+/// The "raft" loop never touches the disk, so a stalled sync does not stop ticks. Each request is applied at most once:
+/// it is proposed again only with proof that it was lost.
 @NullMarked
 package dev.cetera.node.raft;
 
