@@ -4,6 +4,9 @@
 ///
 /// Only log entries change the tree, so every member must compute the same indices and results. Key expiry is driven by
 /// entries, not by a local clock.
+///
+/// The tree is immutable: a change copies the directories above its node and publishes a new root, so a read takes no
+/// lock. The applier encodes the store for a snapshot, which delays other entries in proportion to its size.
 @NullMarked
 package dev.cetera.v2;
 

@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 /// that follow each other in one segment. An entry that overwrites others ends the run before it, so no run includes
 /// an overwritten record.
 ///
+/// A position holds a record's offset and running checksum, so a read verifies what it returns. Index and term would
+/// not identify the right record, because `--force-new-cluster` reuses both.
+///
 /// One thread at a time adds entries; any thread may look them up.
 final class EntryPositions {
     /// The start of a record.

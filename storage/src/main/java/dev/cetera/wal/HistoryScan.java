@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /// read them. Single-use and confined to one thread.
 ///
 /// The result is the longest sequence of committed entries that ends at the snapshot. It never reaches across a
-/// snapshot that was received from a leader, because the entries before that one may never have been committed.
+/// snapshot that was received from a leader, because the entries before that one may never have been committed. Such a
+/// snapshot shows as a record that does not match the entries before it.
 public final class HistoryScan {
     private final EntryReader reader;
     private final ArrayDeque<SegmentName> segments = new ArrayDeque<>();

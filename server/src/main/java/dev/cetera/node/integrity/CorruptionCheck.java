@@ -25,6 +25,9 @@ import java.util.function.Supplier;
 /// clients ([#initialCheck]), and periodically while it is the leader ([#periodicCheck]). The leader can also compare
 /// the hashes that compactions have computed ([#compactHashCheck]), which needs no scan.
 ///
+/// The periodic check hashes the leader's keys, requests the peers' hashes at the same revision, does a linearizable
+/// read and hashes again. It raises the alarm through the log, so all members stop changing keys at the same entry.
+///
 /// Thread-safe: uses atomics and never blocks.
 public final class CorruptionCheck {
     private static final Log LOG = Log.of("etcdserver");

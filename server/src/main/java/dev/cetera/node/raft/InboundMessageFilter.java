@@ -19,6 +19,10 @@ import org.jspecify.annotations.Nullable;
 /// Admits peer messages that are addressed to this member, come from a member that was not removed, and fit into the
 /// queue. Proposals have their own budget, so that other members' clients cannot crowd out heartbeats.
 ///
+/// A follower whose disk hangs still responds to heartbeats, and the leader sends more entries for each response.
+/// Appends are therefore dropped while too much waits for the WAL, the backend or the applier. A follower that catches
+/// up accepts appends although its backend is behind, because an etcd leader soon discards them.
+///
 /// Thread-safe: uses atomics and a set with its own lock.
 public final class InboundMessageFilter {
     /// The queue limit for each kind of message, as in etcd.

@@ -17,6 +17,8 @@ import java.util.function.Consumer;
 /// Reads the entries that raft has evicted, for peers that are behind and for the applier. A read error is reported
 /// to the raft loop, which knows whether the entries are still needed.
 ///
+/// A read does not hold up a purge. If its segment is gone, it fails.
+///
 /// Confined to the "wal-read" loop.
 public final class WalReader implements Loop.BatchHandler<WalReader.Task> {
     public sealed interface Task {

@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Any error is thrown and is fatal to the member, because the disk's contents are unknown after a failed sync.
 ///
+/// A change of the commit index alone is not synced, and reaches the file with the next entry or within 500 ms.
+///
 /// Confined to the "wal" loop, except [#hasBufferedState].
 public final class WalWriter implements Loop.BatchHandler<WalWriter.Task> {
     public sealed interface Task {

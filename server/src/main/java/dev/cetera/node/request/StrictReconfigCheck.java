@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A member counts as started once its name has been published through the log. Learners do not count.
 ///
+/// This is one member's view and can be wrong, so `cluster.Members` decides at apply time, from replicated state. If
+/// that rejects the change, raft's configuration stays as it was.
+///
 /// @param members the membership as of the last applied entry
 /// @param self the member that runs the check, which always counts as connected
 /// @param activeSince the time since which a peer has been continuously reachable, on the clock of `nowNanos`

@@ -16,6 +16,19 @@ import org.jspecify.annotations.Nullable;
 /// A validated database from a resumable transfer, and the index files that came with it. Its annotation names them by
 /// the sender's numbers, so [#adopt] commits one with this member's numbers. From then on it is like any backend that
 /// Cetera wrote, and a start after a crash finds its index. Confined to one thread.
+///
+/// The receiver:
+///
+/// 1. Validates the database, including the checksum over all records. If that fails, the sender falls back to etcd's
+///    protocol, in which it stops if its own file is damaged.
+/// 2. Reads every block of every run. If one is damaged or of another format, it drops the annotation, and the
+///    installation rebuilds the index.
+/// 3. Renames the database, so that no transfer resumes on a file that is about to change.
+/// 4. Moves the runs to `member/index` under unused numbers, and commits an annotation with these numbers to the
+///    database.
+/// 5. Renames the database to `INDEX.snap.db`, and passes the message to raft.
+///
+/// A start that does not finish the installation deletes the runs, because its backend does not name them.
 final class IndexedDatabase {
     private static final Log LOG = Log.of("snap");
 

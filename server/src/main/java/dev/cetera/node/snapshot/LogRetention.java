@@ -6,10 +6,10 @@ import dev.cetera.node.spi.LogLimits;
 import dev.cetera.raft.Raft;
 import dev.cetera.raft.Role;
 
-/// Decides how much of the raft log stays in memory, and how much is needed on disk. Behind a snapshot, memory holds
-/// a number of entries, as in etcd, and a size, because values may be large. While no member lags, the leader does not
-/// wait for a snapshot. Older entries are evicted if the member [serves peers from its WAL][WalRetention#servesPeers],
-/// and compacted otherwise.
+/// Decides how much of the raft log stays in memory, and how much is needed on disk. Behind a snapshot, memory holds a
+/// number of entries, as in etcd, and a size, because values may be large. While no member lags, the leader does not
+/// wait for a snapshot, and so drops entries before the garbage collector has copied them. Older entries are evicted if
+/// the member [serves peers from its WAL][WalRetention#servesPeers], and compacted otherwise.
 ///
 /// Confined to the "raft" loop, except [#recordPeerAbsent].
 public final class LogRetention {

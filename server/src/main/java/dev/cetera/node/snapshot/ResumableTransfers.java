@@ -17,6 +17,13 @@ import java.util.function.Predicate;
 
 /// Gives the files of each resumable transfer to one connection at a time, and deletes those of interrupted transfers
 /// that will not continue. Guarded by its own lock, which is held during file operations.
+///
+/// The receiver writes each part to a file in `member/snap`. It syncs as it writes, and creates a part only after
+/// syncing the previous one. The sizes of the files therefore show what is durable, also after a power loss. A failed
+/// write deletes them.
+///
+/// The names are `tmp` and a number, like those of etcd's own partial files: etcd 3.4 and later delete them at the
+/// start, and older releases ignore them.
 final class ResumableTransfers {
     /// How long an interrupted transfer is kept. The sender gives up sooner.
     static final long RETENTION_NANOS = 300_000_000_000L;

@@ -23,6 +23,10 @@ import org.jspecify.annotations.Nullable;
 /// does not know that request gets the database in one request, as from etcd. Any other gets the parts of the
 /// [ResumableSource], and is asked again after each interruption, until the [ResumeBudget] is spent.
 ///
+/// The request for the offset carries a *manifest*: the term, the snapshot's index, a random ID of this image of the
+/// backend, and the size of each part. It precedes every attempt, because etcd may replace the receiver in
+/// mid-transfer. Raft sees one outcome for all attempts.
+///
 /// Confined to the sending thread, except [#close].
 final class SnapshotDelivery {
     /// Long enough for a restart of the receiver. Meanwhile the sender's backend reuses no page of the snapshot.

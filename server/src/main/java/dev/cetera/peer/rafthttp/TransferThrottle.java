@@ -4,7 +4,8 @@ package dev.cetera.peer.rafthttp;
 /// and pauses the transfer while that entry is late. The delay covers every resource that the two share: the network's
 /// queues, the disks and the processors.
 ///
-/// Pauses take at most a third of the time, so a transfer always ends. Confined to the sending thread.
+/// Pauses take at most a third of the time, so a transfer always ends. It does not pause for an entry that has waited
+/// for a second, because the quorum may need the receiver. Confined to the sending thread.
 final class TransferThrottle {
     /// An entry is late once it has taken this much longer than the fastest one.
     static final long TOLERANCE_NANOS = 10_000_000;
