@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 /// Each use resets a token's TTL. Tokens take a bounded share of the heap: beyond it the least recently used ones
 /// expire early, and their clients authenticate again.
 ///
+/// The index lets a member that lags wait for that entry. etcd 3.5.3 and later use the index before it instead. Cetera
+/// accepts both forms, and issues the second if the cluster has such a member.
+///
 /// Thread-safe through a concurrent map. Only the applier and [#sweep] add or remove tokens.
 public final class SimpleTokenProvider implements TokenProvider {
     private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";

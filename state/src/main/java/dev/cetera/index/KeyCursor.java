@@ -6,6 +6,8 @@ import java.util.Arrays;
 
 /// Iterates over the keys of a range in order, each with its newest version at a revision. Confined to one thread at a
 /// time. Its [IndexSnapshot] must stay retained.
+///
+/// An ascending scan at a past revision skips the subtrees that have only newer entries.
 public final class KeyCursor {
     /// The value of `skipThreshold` for a cursor that also returns deleted keys.
     static final int ALL_KEYS = 0;

@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Long keys make blocks larger than the block size. The cache, cursors and the root hold only the abridged form of
 /// such a block, and the stored one is read again for each search or comparison that needs it.
+///
+/// Blocks are read with `pread` into a cache, not mapped, so an I/O error is an exception and a slow read delays no
+/// garbage collection.
 final class Run implements Layer {
     /// An abridged key has this fraction of the block size, so that an abridged branch fits in the cache.
     private static final int HEAD_DIVISOR = 4;

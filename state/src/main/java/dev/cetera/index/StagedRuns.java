@@ -6,6 +6,9 @@ import java.util.List;
 
 /// The runs of one revision that is too large for a memtable, while it is being added. No checkpoint names them, so a
 /// start after a crash deletes them. Confined to one thread.
+///
+/// At the end they become one run, which joins the index after the backend's commit. A start stages such a revision in
+/// the same way. A crash between that commit and the one that names the run thus costs time, but no memory.
 final class StagedRuns {
     /// The number of runs of one size that are merged into one. It bounds the runs that a lookup must search.
     private static final int FAN_IN = 16;

@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 /// Nothing is deleted until two things are durable. One is the scheduled compact revision, so that the compaction
 /// resumes after a crash. The other is the index up to that revision, because a restart could not redo entries whose
 /// records are gone.
+///
+/// A compaction scans at least two records for each one that is written meanwhile. While it is behind, it delays
+/// commits by up to 500 ms at a time, which slows the writers down.
 public final class Compaction {
     /// What each rewritten leaf adds to the size of a batch. By default a batch thus has about a thousand scattered
     /// pages, whose sync delays the WAL's only briefly.

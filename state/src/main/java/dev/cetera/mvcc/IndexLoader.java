@@ -13,6 +13,13 @@ import java.io.IOException;
 
 /// Provides the key index of a backend file: it adds the recent records to the stored index, or rebuilds the index.
 /// Confined to one thread.
+///
+/// A start opens the named runs, deletes all others, and adds the newer records: at most three memtables. The index is
+/// rebuilt if there is no annotation, or if a run is missing, damaged or of another format version. Cetera's own
+/// defragmentation keeps the index, because entries name revisions and not pages.
+///
+/// A start verifies up to 16 MiB of the newest runs. Damage that shows later stops the member and deletes that run, so
+/// the next start rebuilds. Rebuilding in place would have to abandon a half-applied entry.
 final class IndexLoader {
     private final Snapshot snapshot;
     private final Annotation annotation;

@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The scan looks nothing up. What an entry needs of its key's previous version is added in the merge, where the
 /// versions of a key are adjacent. That includes the lease attachments, which are sorted in a second pass.
+///
+/// The file `rebuild` records the progress. It identifies one commit of the backend, so a commit by etcd discards the
+/// progress. The sort takes 24 to 48 MiB of heap.
 final class IndexRebuild implements BulkLoad.Resolver {
     /// The scan's share of the time of a rebuild; the merge takes the rest.
     private static final double SCAN_FRACTION = 0.6;

@@ -14,6 +14,10 @@ import org.jspecify.annotations.Nullable;
 /// What a long reader holds of the store: a backend snapshot and, if it reads keys, a view with its index. [ReadPins]
 /// evicts a pin that holds too much, so the reader may use these only within [#read].
 ///
+/// Every reader whose duration a client or a peer controls has a pin. A range or a revision drops its tail when that is
+/// committed, and continues on a newer snapshot, unless a compaction has passed its revision. On the same condition a
+/// range moves to the latest index between two chunks, and seeks to its last key there.
+///
 /// Thread-safe. Closing and evicting never wait: a read in progress is aborted at its next unit of work, and releases
 /// the resources. Reads of records must be sequential.
 public final class ReadPin implements AutoCloseable {

@@ -21,6 +21,10 @@ import java.util.Arrays;
 /// The new file is complete and synced before the rename, and the rename is synced before anything is committed to it.
 /// A crash therefore leaves either the new file, or the old one and possibly a temporary file that the next start
 /// removes.
+///
+/// If commits waited for the whole copy, pending changes would pile up until writes are rejected. The member therefore
+/// defers compactions, and copies in rounds until these stop getting shorter. A snapshot from the leader, a shutdown or
+/// a full disk aborts the copy and removes it.
 final class Defragmentation implements Closeable {
     /// The marker of temporary files, which etcd also removes at startup.
     private static final String TEMP_MARKER = ".tmp";

@@ -13,6 +13,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// From the first read until [#close], it holds the store's contents, so a compaction cannot truncate the revision.
 /// Confined to one thread at a time, except that the hub may close it during a read.
+///
+/// The next part is read when the client has taken the previous one, and streams take turns after each part. Nothing
+/// else is sent on the stream meanwhile: the parts are one message, or fragments, which Go's client joins without
+/// regard to their watch.
+///
+/// If the response would be too large for gRPC, a watch without `fragment` ends with the next revision as its
+/// `compact_revision`, because Go's client reports no other cancellation as an error. The member logs that, and counts
+/// it as a refusal of the budget `events`.
 final class Transfer extends StoreRead {
     final Watcher watcher;
     final long revision;

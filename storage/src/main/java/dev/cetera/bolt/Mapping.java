@@ -9,6 +9,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /// A memory mapping of the file, unmapped when the last version that uses it is released. Thread-safe through an atomic
 /// reference count.
+///
+/// From 1 GiB on, the backend is mapped twice: with readahead for scans, and without for lookups. A page that both have
+/// touched counts twice in the resident size, but is in memory once.
 final class Mapping {
     /// From this size on, the file is mapped a second time for lookups. Readahead speeds up a scan, but makes a lookup
     /// read a hundred pages, which evict others when the file is larger than the page cache.

@@ -27,6 +27,10 @@ import java.util.zip.CRC32C;
 ///
 /// The map's own pages are not marked in it. They are unreachable, so bbolt treats them as free and may overwrite
 /// them, even without completing a commit. The checksums reveal that, and the map is then ignored.
+///
+/// etcd stores no freelist, so without a valid map the file is walked, and the next commit writes a new one. With one,
+/// damage to a tree shows when its page is read, not at the start. A commit refuses to free a page that the map does
+/// not list as in use.
 final class PageMap {
     /// The absence of a map.
     static final PageMap NONE = new PageMap(List.of(), List.of());

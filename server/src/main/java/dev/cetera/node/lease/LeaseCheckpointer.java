@@ -23,6 +23,8 @@ import java.util.function.Supplier;
 /// member proposes none. Like those of [LeaseExpiry], all entries are bound to the term in which this member became the
 /// primary.
 ///
+/// Below cluster version 3.4 a checkpoint could not be cleared, so it is ignored. A restored backup may contain one.
+///
 /// Thread-safe. Entries are computed and queued under this object's lock, so that the log has them in that order.
 public final class LeaseCheckpointer {
     /// The maximum number of checkpoints in one entry, as in etcd.

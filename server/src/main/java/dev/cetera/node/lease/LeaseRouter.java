@@ -13,6 +13,8 @@ import dev.cetera.node.spi.PeerClient;
 /// Serves lease renewals and TTL queries on any member. Only the leader tracks the remaining TTL, so other members
 /// forward these requests to it.
 ///
+/// A follower gets only the TTL from the leader, and streams the keys from its own index after a linearizable read.
+///
 /// Thread-safe: has no state of its own.
 public final class LeaseRouter {
     private final LeaseRenewer renewer;
