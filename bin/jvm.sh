@@ -17,6 +17,7 @@ g1_tuning=(
   # Shorter pauses than it would make.
   -XX:MaxGCPauseMillis=50
   # A member has no classes to unload, and searching for them makes each remark pause ten times as long.
+  # Only a full collection then frees superseded compiled code.
   -XX:-ClassUnloadingWithConcurrentMark
   # It begins with little, not with a share of the machine, and takes and gives back in small steps: by the default, 4 MiB
   # on a machine of 24 GiB, a member took half as much memory again for the same puts. A value of 1 MB is also

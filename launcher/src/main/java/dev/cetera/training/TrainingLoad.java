@@ -21,6 +21,12 @@ import java.util.concurrent.Executors;
 /// compilation. The amount is fixed, so that a slow or busy machine records as much as any other. It runs in a separate
 /// process, so that the client's code gets no such profiles.
 ///
+/// With the profile of an idle member, the JVM compiles the wrong methods first and is slower than with no profile.
+///
+/// The load has the bursts of the warm-up, and kube-apiserver's requests one at a time. A method that C2 has compiled
+/// in the training is compiled again soon after its first call. One that only C1 has compiled waits for about 50,000
+/// calls, which a light load takes long to reach.
+///
 /// Immutable.
 final class TrainingLoad {
     private static final int BURST_CYCLES = 5;

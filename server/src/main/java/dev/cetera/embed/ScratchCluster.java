@@ -24,6 +24,10 @@ import org.jspecify.annotations.Nullable;
 /// The temporary cluster of a [WarmUp]. Its members take no setting from the real member except its certificate. They
 /// listen only on Unix sockets in their directory, so no other user and no other host can reach them.
 ///
+/// The cluster has two members if the real one has peers. They elect a leader and transfer the leadership, so that the
+/// paths of both roles and of an election have run. They avoid loopback ports, on which any local user could fill the
+/// real member's heap.
+///
 /// Confined to the warm-up's thread.
 final class ScratchCluster implements AutoCloseable {
     private static final int CONNECTIONS = 8;

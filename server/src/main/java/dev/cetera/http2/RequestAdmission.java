@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 /// calls, renewals and pings continue. Other calls that do not fit are refused with `RESOURCE_EXHAUSTED`.
 ///
 /// A proxy such as HAProxy stops reading its client when one stream has no window, so that the admitted requests do not
-/// arrive either. When that blocks the queue, the waiting calls get their windows too, and are buffered whole.
+/// arrive either. When that blocks the queue, the waiting calls get their windows too, and are buffered whole. That is
+/// not the default, because a call that waits with a small window leaves memory for many more.
 ///
 /// Data for grpc-java is copied to the heap. A retained frame would pin a whole read buffer in direct memory, which the
 /// WAL, the backend and peer connections need.

@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 /// grpc-java builds its pipeline in response to a protocol negotiation event. That event is deferred until the preface
 /// is complete, then passed to gRPC's handler with the connection attributes collected in the meantime. Confined to the
 /// connection's event loop.
+///
+/// An HTTP/1.1 connection is deregistered from gRPC, which would cut off its response during a graceful stop.
 final class ProtocolDetector extends ByteToMessageDecoder {
     private static final byte[] PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
     private static final Class<?> NEGOTIATION_EVENT =

@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 /// take turns. A queue serves its oldest and its newest waiter alternately, so that none starves, and a burst does not
 /// delay a call that follows it.
 ///
+/// Faster clients get permits up to a higher usage, so that they do not wait for slower ones.
+///
 /// Thread-safe. Its lock is taken before that of an account, never after.
 public final class UnsentBudget {
     /// The largest response that needs no permit.

@@ -18,7 +18,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /// Measures what Netty and the kernel hold for a client, and reports it to the connection's [UnsentAccount]. It is next
-/// to the socket, so it covers every protocol. It resets a connection that the account evicts.
+/// to the socket, so it covers every protocol. It resets a connection that the account evicts, because only a TCP reset
+/// frees the kernel's buffer.
 ///
 /// A small response only adds to a counter: the socket is sampled after some KiB, and then until it has drained.
 /// Confined to the connection's event loop, except for [#requestSample].

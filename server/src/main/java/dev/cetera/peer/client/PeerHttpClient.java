@@ -24,6 +24,8 @@ import java.util.function.Consumer;
 /// Sends HTTP/1.1 requests to peers over pooled connections. One deadline per request covers everything from the
 /// name lookup to the last byte of the response. The client never offers another protocol.
 ///
+/// The JDK's client does not fit: it has its own threads, and its deadline ends with the response headers.
+///
 /// Confined to its event loop, except [#execute], [#get] and [#close], which are thread-safe. No method blocks, and
 /// futures and callbacks complete on the event loop.
 public final class PeerHttpClient implements AutoCloseable {

@@ -10,6 +10,9 @@
 ///
 /// Sending never blocks the caller: a message enters a bounded queue or is dropped, and is encoded on the event loop of
 /// the connection that carries it.
+///
+/// Receive buffers grow with the bytes received, never with a declared length. A snapshot's connection is not read
+/// while the disk is behind.
 @NullMarked
 package dev.cetera.peer.rafthttp;
 
