@@ -17,6 +17,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Selects connected endpoints round-robin. Thread-safe: the endpoint list is replaced atomically.
+///
+/// gRPC's balancer is not used, so that each certificate is checked against its member's own name, and a call can avoid
+/// the member that has just failed.
 final class Balancer {
     private final Function<EndpointAddress, Endpoint> factory;
     private final Executor executor;

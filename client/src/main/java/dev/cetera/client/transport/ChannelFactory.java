@@ -43,6 +43,9 @@ import org.jspecify.annotations.Nullable;
 /// Creates gRPC channels: plaintext or JDK TLS, over TCP or a Unix domain socket. Each channel uses its endpoint's own
 /// name as the authority, so the member's certificate is verified against that name. The factory owns the event loop
 /// threads and stops them when it closes; they do not delay JVM exit.
+///
+/// The transport is grpc-netty-shaded, one jar that conflicts with no other Netty. gRPC's OkHttp transport would bring
+/// in the Kotlin library. The JDK's HTTP client has neither cleartext HTTP/2 with prior knowledge nor trailers.
 final class ChannelFactory {
     private static final int WINDOW_BYTES = 4 << 20;
     /// The maximum number of event loops. Each starts its thread with its first connection.

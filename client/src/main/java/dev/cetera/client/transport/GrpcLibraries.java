@@ -15,6 +15,10 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /// Adapts to the way in which the application's build has selected and packaged gRPC's jars. Thread-safe.
+///
+/// The client does not rely on gRPC's service files, because a fat jar may keep only one of each name. Every TCP
+/// channel therefore gets a [HostNameResolver]. The check for incompatible jars does not cover code that only an open
+/// connection runs.
 final class GrpcLibraries {
     /// A class of grpc-core, which is only a run-time dependency.
     private static final String PICK_FIRST = "io.grpc.internal.PickFirstLoadBalancerProvider";

@@ -26,6 +26,13 @@ import java.util.function.Consumer;
 /// A missing leader alone may be an ordinary election, which open calls survive. They are evicted only when another
 /// member has completed a linearizable read since. Its own claim to have a leader would not do, as that may be stale.
 ///
+/// Unary calls carry the metadata `hasleader`, so such a member rejects them at admission, and even a write can move.
+/// Writes that already wait there fail 300 ms after the eviction if it still has no leader, which gives a follower
+/// three heartbeats to learn the result of an election.
+///
+/// Streams do not get `hasleader`, so that a watch can read history without a quorum. `Lock` and `Campaign` write
+/// before they wait, so "no leader" would not prove that nothing happened; a health check precedes them instead.
+///
 /// Thread-safe. Inactive with a single endpoint, and while no call is open and all members serve.
 final class LeaderMonitor {
     static final Metadata.Key<String> HAS_LEADER = Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
