@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The files in a member's directory through which an operator requests a recovery. Write access to that directory is
 /// therefore the only credential. Immutable.
+///
+/// The command writes `recovery-request`, and the member writes all other files.
 public record RecoveryFiles(Path memberDir) {
     public static final String REQUEST = "recovery-request";
 

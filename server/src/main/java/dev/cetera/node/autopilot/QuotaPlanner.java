@@ -3,6 +3,10 @@ package dev.cetera.node.autopilot;
 import org.jspecify.annotations.Nullable;
 
 /// Decides how a member keeps its own backend below the quota. Stateless.
+///
+/// Each member watches its own backend, which works under any leader. Followers have a higher threshold, so the leader
+/// normally acts alone. After a compaction, a quarter of the remaining space must fill up before the next, so that
+/// watchers keep some history in a full store.
 final class QuotaPlanner {
     /// The headroom that a small quota needs, because writes continue while a compaction runs.
     private static final long MIN_HEADROOM_BYTES = 64L << 20;

@@ -21,6 +21,16 @@ import org.jspecify.annotations.Nullable;
 /// A recovery from a lost quorum that the next start carries out. Its file outlasts every step, and each step can be
 /// repeated, so the recovery takes effect once despite crashes. Immutable.
 ///
+/// The start takes these steps:
+///
+/// 1. It binds the peer port, and queries the others again ([RecoveryPeers]). The plan is void if one of them has
+///    started, has committed entries or cannot be queried, or if this member's commit index has changed.
+/// 2. It marks the recovery as begun. From here on, such a change in another member fails the start, because the WAL
+///    cannot return to its cluster.
+/// 3. It does what `--force-new-cluster` does.
+/// 4. It raises the revision.
+/// 5. It writes `recovery-result`, and deletes `recovery`.
+///
 /// @param commitIndex the member's commit index when it found that there is no quorum
 /// @param revisionBump 0 to keep the revision
 /// @param targetRevision the raised revision, or 0 until it is known

@@ -32,6 +32,15 @@ import org.jspecify.annotations.Nullable;
 /// so it records the release that it was created with in `member/initial-release`. The file is absent for the default
 /// release, and applies until the member has published itself in a cluster that has a version. etcd ignores it.
 ///
+/// | Start | Release |
+/// |---|---|
+/// | New cluster | `--initial-cluster-release` |
+/// | Joining | The cluster version that the other members report |
+/// | Joining at the provisional version | The lowest release of the other members |
+/// | Restart, or a restored backup | The newest cluster version in the log, the snapshot or the backend |
+/// | Restart at the provisional version, with none recorded | The lowest release of the etcd members that respond |
+/// | The same, if none responds and etcd 3.5 or later wrote the backend | `--initial-cluster-release`, at least 3.5 |
+///
 /// Immutable.
 public final class StartRelease {
     /// Entries that set the cluster version are shorter than this; decoding all others would slow down a start.

@@ -9,6 +9,14 @@ import java.util.function.Predicate;
 
 /// Moves the leadership to a voter with a faster disk or more links. With failover turned off, it acts only on a
 /// backend that blocks writes, which would otherwise stop the whole cluster. Confined to the "raft" loop.
+///
+/// A handover is an ordinary leadership transfer, which is always safe. These rules avoid flapping:
+///
+/// - A WAL counts as slower only while a quorum without the leader acknowledges within two ticks. That is false if all
+///   disks are slow.
+/// - The successor must reach every member that the leader reaches, and have neither a slow disk nor entries waiting to
+///   be applied.
+/// - A member starts at most one handover in ten election timeouts, unless its backend blocks writes.
 final class HandoverPolicy {
     private static final Log LOG = Log.of("failover");
 

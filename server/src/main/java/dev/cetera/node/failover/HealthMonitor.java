@@ -19,6 +19,13 @@ import java.util.stream.Stream;
 /// Judges a member's health from its links, its disks and raft's progress. No other class does: they read the
 /// [Assessment]. It also runs with failover turned off, and then has no reports of peers.
 ///
+/// - A member is *stalled* when its WAL has made no progress for the request timeout, or its backend has not and blocks
+///   writes. Its heartbeat responses and its reads need no disk, so neither shows that. The leader also counts a peer
+///   that acknowledges nothing for as long, which covers etcd members.
+/// - Until a hung backend blocks writes, its member is part of the quorum. It is not ready, and does not count towards
+///   the failure tolerance.
+/// - A link that delivers parts of a message is up. Heartbeats and reports wait behind a large message.
+///
 /// Confined to the "raft" loop, except [#onLeaderCommit].
 final class HealthMonitor {
     final PeerLinks links;

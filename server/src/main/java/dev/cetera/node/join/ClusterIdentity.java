@@ -17,6 +17,22 @@ import java.util.stream.Stream;
 /// The cluster that the flags and files of a waiting member describe. It tells that cluster from others, because an
 /// address that responds, or a caller, may belong to any. Immutable.
 ///
+/// The first rule that applies to a cluster decides:
+///
+/// 1. It lists the ID that the member has drawn: own.
+/// 2. The member's damaged directory names a cluster: own if the IDs are equal, and otherwise foreign.
+/// 3. It responds at a URL of the flags, and `member add` has added the URL of a member that cannot bootstrap: own.
+/// 4. It is known to have another token than the member's explicit one: foreign.
+/// 5. It responds at a URL of `--join`: own.
+/// 6. It responds at a URL of `--initial-cluster`, and has had that name there: own, unless it has most of those names
+///    at other URLs.
+/// 7. It has had no name and URL of `--initial-cluster`: foreign, but uncertain if it knows the member's URL from a
+///    `--join` or an unstarted member.
+/// 8. It has had all of them: own, but uncertain if only the cluster has a token.
+/// 9. It has had the member, which cannot bootstrap, and another URL of its flags: own.
+///
+/// Any other cluster is uncertain.
+///
 /// @param joinId the ID under which the member waits
 /// @param clusterId the cluster of its damaged directory, or 0
 /// @param mayBootstrap whether it is an initial member with the state `new`

@@ -26,11 +26,12 @@ import org.jspecify.annotations.Nullable;
 /// Raises the cluster version to the lowest server version that the members report to their clients, as etcd does.
 ///
 /// A Cetera member reports more than the cluster version in two cases: it has `--auto-upgrade-release`, or it *keeps*
-/// the release from before a downgrade, so that a cancellation restores it. It keeps that release until it restarts,
-/// or until the downgrade has ended and some member reports less.
+/// the release from before a downgrade, so that a cancellation restores it. It keeps that release until it restarts or
+/// serves a requested change, or until the downgrade has ended and some member reports less.
 ///
 /// The Cetera member with the lowest ID proposes the step of the [ReleasePlan], so the leader may run etcd, and the
-/// checks are those of a requested change.
+/// checks are those of a requested change. Each round starts with a linearizable read. An earlier build of Cetera
+/// reports only what it presents, and so holds the version back.
 ///
 /// Thread-safe: guarded by its own lock, which is not held during a request.
 public final class ReleaseUpgrader {
