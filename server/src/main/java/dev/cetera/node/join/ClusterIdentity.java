@@ -28,8 +28,8 @@ import java.util.stream.Stream;
 ///    at other URLs.
 /// 7. It has had no name and URL of `--initial-cluster`: foreign, but uncertain if it knows the member's URL from a
 ///    `--join` or an unstarted member.
-/// 8. It has had all of them: own, but uncertain if only the cluster has a token.
-/// 9. It has had the member, which cannot bootstrap, and another URL of its flags: own.
+/// 8. It has had the member, which cannot bootstrap, and another URL of its flags: own.
+/// 9. It has had all initial members, and the member may bootstrap: own, but uncertain if only the cluster has a token.
 ///
 /// Any other cluster is uncertain.
 ///
