@@ -9,6 +9,8 @@ confirmRestart: ""
 # The etcd release that a new cluster presents: "3.3" to "3.7", or latest.
 initialClusterRelease: latest
 clusterDomain: cluster.local
+# How long the member of a deleted pod keeps running. Use at least half the time for which the cluster's DNS caches a name.
+stopDelaySeconds: 15
 
 image:
   repository: localhost/cetera

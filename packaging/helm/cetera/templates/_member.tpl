@@ -2,6 +2,8 @@
 {{- define "cetera.memberPod" -}}
 {{- $client := include "cetera.scheme" (list . "client") -}}
 {{- $peer := include "cetera.scheme" (list . "peer") -}}
+{{- /* With --reuse-values, a release of an older chart lacks the value. */ -}}
+{{- $stopDelay := ternary .Values.stopDelaySeconds 15 (hasKey .Values "stopDelaySeconds") | int -}}
 metadata:
   labels: {{- include "cetera.labels" . | nindent 4 }}
   {{- with .Values.podAnnotations }}
@@ -9,6 +11,7 @@ metadata:
   {{- end }}
 spec:
   {{- include "cetera.podSettings" . | nindent 2 }}
+  terminationGracePeriodSeconds: {{ add $stopDelay 30 }}
   affinity:
     podAntiAffinity:
       {{- if eq .Values.antiAffinity "required" }}
@@ -107,6 +110,16 @@ spec:
         httpGet: {path: /readyz, port: metrics}
         periodSeconds: 5
         timeoutSeconds: 10
+      {{- if $stopDelay }}
+      {{- /*
+      Two members that restart in a row cannot connect while DNS has both their old addresses, so the third must keep running.
+      It stops two delays after the first has started. Kubernetes can ignore minReadySeconds with the policy Parallel.
+      */}}
+      lifecycle:
+        preStop:
+          exec:
+            command: [/usr/bin/busybox, sleep, {{ quote $stopDelay }}]
+      {{- end }}
       resources: {{- toYaml .Values.resources | nindent 8 }}
       volumeMounts:
         - {name: data, mountPath: /var/lib/etcd}

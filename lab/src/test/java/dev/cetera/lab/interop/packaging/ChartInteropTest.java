@@ -36,6 +36,7 @@ class ChartInteropTest {
             + ",auth.rootSecretName=root,backup.to=s3://backups/a,backup.extraArgs[0]=--retention=1h"
             + ",backup.resources.limits.memory=1Gi,s3.endpoint=https://s3.invalid,s3.region=a,s3.secretName=s3"
             + ",s3.serviceAccountName=backup,s3.caSecretName=ca,s3.extraEnv[0].name=A,s3.extraEnv[0].value=b";
+    private static final String PRE_STOP_COMMAND = "spec.template.spec.containers.0.lifecycle.preStop.exec.command";
     /// The fields of the Prometheus operator's resource that the chart uses.
     private static final String SERVICE_MONITOR = """
             {"metadata": {"name": "servicemonitors.monitoring.coreos.com"},
@@ -70,6 +71,20 @@ class ChartInteropTest {
         var rendered = helm("template CHART --set=restore.from=s3://backups/a");
         assertThat(rendered.exitCode()).isOne();
         assertThat(rendered.log()).contains("restore.from needs 'helm install'");
+    }
+
+    @Test
+    void stopDelayIsOnByDefaultAndExtendsTheGracePeriod() throws Exception {
+        var gracePeriod = "spec.template.spec.terminationGracePeriodSeconds";
+        // Null removes the value, which a release of an older chart lacks too.
+        for (var settings : List.of("", ",stopDelaySeconds=null")) {
+            var statefulSet = render("statefulset", settings);
+            assertThat(Yaml.text(statefulSet, PRE_STOP_COMMAND + ".2")).isEqualTo("15");
+            assertThat(Yaml.get(statefulSet, gracePeriod).getAsInt()).isEqualTo(45);
+        }
+        var withoutDelay = render("statefulset", ",stopDelaySeconds=0");
+        assertThat(withoutDelay.toString()).doesNotContain("preStop");
+        assertThat(Yaml.get(withoutDelay, gracePeriod).getAsInt()).isEqualTo(30);
     }
 
     @Test
@@ -197,6 +212,11 @@ class ChartInteropTest {
                         .lines())
                 .hasSize(3)
                 .allMatch(line -> line.contains(Releases.NEWEST.text()));
+
+        var preStop = Yaml.list(render("statefulset", ",stopDelaySeconds=1"), PRE_STOP_COMMAND).stream()
+                .map(JsonElement::getAsString)
+                .toList();
+        assertThat(pods.get(0).start(preStop).exitCode()).isZero();
 
         // The job of a scale-down, which reads the old count.
         var leaveContainer = Yaml.get(render("leave", ",replicaCount=2"), "spec.template.spec.containers.0");
