@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 
 @Order(7)
 class ClusterSimulationTest {
-    private static final int SEEDS = Integer.getInteger("cetera.cluster.seeds", 80);
+    private static final int SEEDS = Integer.getInteger("cetera.cluster.seeds", 24);
+
+    /// Enough seeds for the rare events to occur.
+    private static final int LONG_RUN_SEEDS = 80;
 
     @BeforeAll
     static void disableLogging() {
@@ -27,12 +30,14 @@ class ClusterSimulationTest {
 
     @Test
     void clustersOfEachSizeKeepAllInvariantsUnderRandomFaults() {
-        var reports = new ArrayList<Report>();
-        reports.addAll(run(3, SEEDS));
-        reports.addAll(run(1, SEEDS / 4));
-        reports.addAll(run(5, SEEDS / 4));
-        var sum = reports.stream().reduce(Report.EMPTY, Report::plus);
-        // The runs must have covered every kind of request, fault and event.
+        assertWorkloadRan(runEachSize(SEEDS), SEEDS);
+    }
+
+    @Test
+    @Tag("release")
+    void longRunCoversEveryKindOfRequestFaultAndEvent() {
+        var sum = runEachSize(LONG_RUN_SEEDS);
+        assertWorkloadRan(sum, LONG_RUN_SEEDS);
         for (var kind : OperationKind.values()) {
             if (kind != OperationKind.COUNT) { // which shows as a range and a transaction
                 assertThat(sum.count("requests", kind.name()))
@@ -61,13 +66,6 @@ class ClusterSimulationTest {
                 "release changes")) {
             assertThat(sum.count("events", event)).as(event).isPositive();
         }
-        assertThat(sum.count("events", "crashes")).isGreaterThan(SEEDS);
-        assertThat(sum.count("outcomes", "answered")).isGreaterThan(200L * SEEDS);
-        assertThat(sum.count("watches", "events")).isGreaterThan(100L * SEEDS);
-        assertThat(sum.count("watches", "streams")).isGreaterThan(10L * SEEDS);
-        assertThat(sum.count("checks", "saved snapshots")).isPositive();
-        assertThat(sum.count("checks", "calm calls")).isGreaterThan(SEEDS);
-        assertThat(sum.count("checks", "undecided")).isLessThan(SEEDS / 4);
         assertThat(sum.count("rot", BitFlips.Outcome.REFUSED.name())).isPositive();
         assertThat(sum.count("rot", BitFlips.Outcome.DETECTED.name())).isPositive();
         for (var event : List.of(
@@ -107,6 +105,23 @@ class ClusterSimulationTest {
     @Tag("release")
     void confChangeAppliedEarlyIsDetected() {
         assertDetected(InjectedBug.CONF_CHANGE_APPLIED_EARLY, 60, "committed.*CONF_CHANGE");
+    }
+
+    private static Report runEachSize(int seeds) {
+        var reports = new ArrayList<>(run(3, seeds));
+        reports.addAll(run(1, seeds / 4));
+        reports.addAll(run(5, seeds / 4));
+        return reports.stream().reduce(Report.EMPTY, Report::plus);
+    }
+
+    private static void assertWorkloadRan(Report sum, int seeds) {
+        assertThat(sum.count("events", "crashes")).isGreaterThan(seeds);
+        assertThat(sum.count("outcomes", "answered")).isGreaterThan(200L * seeds);
+        assertThat(sum.count("watches", "events")).isGreaterThan(100L * seeds);
+        assertThat(sum.count("watches", "streams")).isGreaterThan(10L * seeds);
+        assertThat(sum.count("checks", "saved snapshots")).isPositive();
+        assertThat(sum.count("checks", "calm calls")).isGreaterThan(seeds);
+        assertThat(sum.count("checks", "undecided")).isLessThan(seeds / 4);
     }
 
     private static List<Report> run(int members, int seeds) {

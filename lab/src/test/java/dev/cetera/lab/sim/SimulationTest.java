@@ -7,15 +7,18 @@ import dev.cetera.lab.DedicatedPool;
 import dev.cetera.lab.sim.runner.SimCommand;
 import dev.cetera.testkit.Seeds;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SimulationTest {
-    private static final int SEEDS = Integer.getInteger("cetera.seeds", 4_000);
+    private static final int SEEDS = Integer.getInteger("cetera.seeds", 1_000);
+    private static final int LONG_RUN_SEEDS = 4_000;
     private static final int FILE_SEEDS = 60;
     private static final int SEEDS_TO_DETECT = 400;
 
@@ -26,12 +29,13 @@ class SimulationTest {
 
     @Test
     void everythingAcknowledgedSurvivesEveryCrash() {
-        var reports = DedicatedPool.call(() -> LongStream.of(Seeds.range(0, SEEDS))
-                .parallel()
-                .mapToObj(Simulation::run)
-                .toList());
-        assertThat(reports.stream().mapToInt(Simulation.Report::crashes).sum()).isGreaterThan(SEEDS);
-        var events = reports.stream()
+        assertSurvivesCrashes(SEEDS);
+    }
+
+    @Test
+    @Tag("release")
+    void longRunCoversEveryEventOfTheIndex() {
+        var events = assertSurvivesCrashes(LONG_RUN_SEEDS).stream()
                 .flatMap(report -> report.indexEvents().keySet().stream())
                 .distinct()
                 .toList();
@@ -74,6 +78,15 @@ class SimulationTest {
     void skippedDirectoryFsyncIsDetected() {
         assertThat(detectsSkippedSyncs(path -> path.endsWith("member") || path.endsWith("data")))
                 .isTrue();
+    }
+
+    private static List<Simulation.Report> assertSurvivesCrashes(int seeds) {
+        var reports = DedicatedPool.call(() -> LongStream.of(Seeds.range(0, seeds))
+                .parallel()
+                .mapToObj(Simulation::run)
+                .toList());
+        assertThat(reports.stream().mapToInt(Simulation.Report::crashes).sum()).isGreaterThan(seeds);
+        return reports;
     }
 
     private static Predicate<Path> pathsEndingWith(String suffix) {
