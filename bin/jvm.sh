@@ -33,7 +33,7 @@ g1_tuning=(
 server_tuning=(
   # So is what the compilers have needed, which the C library would keep.
   -XX:TrimNativeHeapInterval=10000
-  # Smaller objects: the key index is millions of them.
+  # Smaller objects, and so less heap for watchers, leases and the log's entries.
   -XX:+UseCompactObjectHeaders
   "${sparing_compiler[@]}"
 )
