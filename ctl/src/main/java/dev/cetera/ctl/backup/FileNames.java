@@ -8,16 +8,6 @@ import java.util.regex.Pattern;
 
 /// The file names in a backup directory. They sort by chain, then by revision. Files with other names are never
 /// touched.
-///
-/// | File | Contents |
-/// |---|---|
-/// | `CHAIN-REVISION.log` | A segment: the chain's revisions after `REVISION`, up to the next segment's |
-/// | `CHAIN-REVISION-TIME.db` | The response of etcd's `Snapshot` call: a backend of that revision, and its SHA-256 |
-/// | `backup.lock` | An empty file, on which the recorder holds `flock` |
-/// | `backup-segment.part`, `backup-snapshot.part` | Files before their rename, which the next recorder deletes |
-///
-/// `CHAIN` has 8 decimal digits and `REVISION` 19. `TIME` has the form `20260131T093000.000Z`. It is when the snapshot
-/// and the log up to its revision were durable.
 public final class FileNames {
     static final String SEGMENT_IN_PROGRESS = "backup-segment.part";
     static final String SNAPSHOT_IN_PROGRESS = "backup-snapshot.part";

@@ -1,21 +1,6 @@
 package dev.cetera.ctl.backup;
 
 /// The constants of the blocks and records in a log segment.
-///
-/// Blocks follow from offset 156. A block's header has the compressed length (4), the raw length (4), the last revision
-/// that is whole at its end (8), the checksum of the compressed data (4) and its own checksum (4). The data is a zlib
-/// stream of records. A revision may span blocks; a record does not.
-///
-/// | Type (1) | Record | Fields |
-/// |---|---|---|
-/// | 1 | Put | Length (4), `mvccpb.KeyValue` |
-/// | 2 | Delete | Length (4), `mvccpb.KeyValue` with only the key |
-/// | 3 | End of a revision | Revision (8), time received (8), complete time of the log before it (8) |
-/// | 4 | Lease | ID (8), granted TTL in seconds (8) |
-/// | 5 | Hash | Revision (8), compaction revision (8), `HashKV` (4) |
-///
-/// The bytes of a put or delete are its row in the backend's key bucket, and its position in the revision is its
-/// sub-revision. It belongs to the revision of the next record of type 3.
 final class Records {
     /// A block header holds the compressed length, raw length, last complete revision, data checksum and header
     /// checksum.

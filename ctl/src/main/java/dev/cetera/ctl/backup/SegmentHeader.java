@@ -14,22 +14,6 @@ import org.jspecify.annotations.Nullable;
 /// Only the commit record changes. It is written after the data that it covers is durable, one copy at a time. So all
 /// bytes below its length must be valid, and all bytes above are an unfinished write. Immutable.
 ///
-/// Each part ends with a 4-byte checksum of its other bytes. The version part is the same in all formats.
-///
-/// ```
-/// at 0        version   "CETERABK" 8 | format 4
-/// at 16       identity  chain 4 | gap 4 | cluster ID 8 | base revision 8
-/// at 44, 100  commit    file length 8 | last revision 8 | its key count 8 | complete time 8
-///                       | highest revision seen 8 | digest of all changes 4 | digest of the puts 4 | flags 4
-/// ```
-///
-/// - The gap is the code of a [Gap].
-/// - The digests are checksums of the last revision's rows, concatenated.
-/// - Flag 1 means that the next segment exists, which reveals its loss. Flag 2 means that the digests are set.
-///
-/// A commit writes its blocks, syncs, writes the first commit record, syncs, and writes the second. Readers use the
-/// first valid one.
-///
 /// @param gap why the chain began
 /// @param baseRevision the revision before the segment's first
 /// @param length the committed length of the file

@@ -1,7 +1,6 @@
 /// The files of a continuous backup, and the offline operations on them. [BackupWriter] appends to a backup directory,
 /// [Catalog] reads what it holds, [Verification] checks it, and [Replay] builds the backend of a past revision.
-/// `FileNames`, `SegmentHeader` and `Records` specify format 1, which later versions must keep reading. Integers are
-/// big-endian, times are Unix milliseconds, checksums are CRC-32C, and sizes are in bytes.
+/// `docs/design/backup.md` specifies the format, which later versions must keep reading.
 @NullMarked
 package dev.cetera.ctl.backup;
 

@@ -24,7 +24,7 @@ import java.util.zip.CRC32C;
 import java.util.zip.DeflaterInputStream;
 import java.util.zip.InflaterInputStream;
 
-/// Fuzz targets for the log segments of a continuous backup. The offsets follow `SegmentHeader` and `Records`.
+/// Fuzz targets for the log segments of a continuous backup. The offsets follow `docs/design/backup.md`.
 final class BackupTargets {
     private static final Path DIRECTORY = Path.of("/backup");
     private static final Path SEGMENT = DIRECTORY.resolve("00000001-0000000000000000001.log");

@@ -19,20 +19,6 @@ import org.jspecify.annotations.Nullable;
 /// The unencrypted start of a log object: all that a recorder needs to continue the log without a private key. A
 /// segment of format 1 follows it, as an age file if the backup is encrypted. Immutable.
 ///
-/// ```
-/// at 0   version  "CETERABK" 8 | format 4 | checksum 4
-/// at 16  link     sequence 8 | random ID 8 | previous object's ID 8 | length of the rest after the envelope 8
-///                 | its checksum 4 | flags 4 | mask check 4 | checksum 4
-/// at 64  the segment's header, with masked digests, 156
-/// ```
-///
-/// - The format is 2. Flag 1 means that the recorder stopped after this object.
-/// - The mask is the SHA-256 of the ID and the recipients. Its bytes 0 to 7 are XORed with the digests, and bytes 8 to
-///   11 are the mask check.
-/// - After an unreadable envelope, the next name has that object's `REVISION` and its `CHAIN` plus 1, and the next
-///   chain is `CHAIN` plus 2.
-/// - The segment may have no revisions, and its own flag 1 is never set.
-///
 /// @param id random, so that a recorder can tell its own object from another's with the same name
 /// @param previousId that of the object before it; 0 for the first
 /// @param released whether the recorder stopped after it, so that a standby need not wait
