@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 
 /// Tracks whether a peer is reachable. A success on any channel makes it active, and a failure on any channel makes it
-/// inactive unless all streams are established. Those carry every later message, so no success would follow.
+/// inactive, with the exception of [#pipelineFailed].
 ///
 /// Guarded by itself.
 final class PeerStatus {
@@ -37,23 +37,34 @@ final class PeerStatus {
         }
     }
 
-    /// Logs a failure, and marks the peer inactive if a stream is missing.
+    /// Handles a failed pipeline request. A peer with all its streams stays active: they replace the pipeline, so no
+    /// success would follow. They do not carry snapshots, without which a peer must not count towards a quorum.
+    synchronized void pipelineFailed(String source, String reason) {
+        if (isActive() && hasAllStreams.getAsBoolean()) {
+            log.error(failureText(source, "write", reason));
+        } else {
+            deactivate(source, "write", reason);
+        }
+    }
+
+    /// Marks the peer inactive and logs the failure.
     ///
     /// @param source the channel, such as `stream MsgApp v2`
     /// @param action the operation that failed: dial, read, write, heartbeat or post
     synchronized void deactivate(String source, String action, String reason) {
-        var text = "failed to " + action + " " + idText + " on " + source + " (" + reason + ")";
+        var text = failureText(source, action, reason);
         if (activeSinceNanos.isEmpty()) {
             log.debug(text);
             return;
         }
         log.error(text);
-        if (hasAllStreams.getAsBoolean()) {
-            return;
-        }
         onDisconnect.run();
         log.info("peer " + idText + " became inactive (message send to peer failed)");
         activeSinceNanos = OptionalLong.empty();
+    }
+
+    private String failureText(String source, String action, String reason) {
+        return "failed to " + action + " " + idText + " on " + source + " (" + reason + ")";
     }
 
     synchronized boolean isActive() {

@@ -134,7 +134,7 @@ final class Pipeline {
     }
 
     private void onSendFailure(String reason) {
-        status.deactivate(CHANNEL_NAME, "write", reason);
+        status.pipelineFailed(CHANNEL_NAME, reason);
         peerContext.metrics().peers.sendFailed(peerId);
         peerContext.raftReceiver().unreachable(peerId);
         if (reason.equals(PostResponse.MEMBER_REMOVED)) {

@@ -4,6 +4,7 @@ import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.cluster.Member;
+import dev.cetera.logs.LogLines;
 import dev.cetera.net.EventLoops;
 import dev.cetera.node.SnapshotSource;
 import dev.cetera.node.spi.OutgoingSnapshot;
@@ -224,17 +225,20 @@ final class DatabaseTransferTest {
     }
 
     @Test
-    void failedRequestLeavesAPeerWithAllStreamsActive() {
+    void failedSnapshotDeactivatesAPeerWithAllStreams() {
         await(
                 "all streams",
                 TIMEOUT,
-                () -> Objects.requireNonNull(sender.peerTransport.peer(2)).hasAllStreams());
+                () -> Objects.requireNonNull(sender.peerTransport.peer(2)).hasAllStreams()
+                        && sender.peerTransport.activeSince(2).isPresent());
         var source = new ByteArraySource(randomBytes(10), 20);
 
-        sender.peerTransport.sendSnapshot(new OutgoingSnapshot(snapshotMessage(2), source));
+        try (var log = new LogLines("rafthttp")) {
+            sender.peerTransport.sendSnapshot(new OutgoingSnapshot(snapshotMessage(2), source));
 
-        assertOutcome(source, "2 failed");
-        assertThat(sender.peerTransport.activeSince(2)).isPresent();
+            assertOutcome(source, "2 failed");
+            assertThat(log.lines).anyMatch(line -> line.startsWith("peer 2 became inactive"));
+        }
     }
 
     @Test

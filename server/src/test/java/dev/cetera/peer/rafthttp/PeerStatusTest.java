@@ -1,0 +1,23 @@
+package dev.cetera.peer.rafthttp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.loop.TimeSource;
+import dev.cetera.version.Releases;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class PeerStatusTest {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void failedPipelineRequestLeavesOnlyAPeerWithAllStreamsActive(boolean hasAllStreams) {
+        var time = TimeSource.system();
+        var log = new MergeLogger("rafthttp", time, () -> Releases.DEFAULT);
+        var status = new PeerStatus(2, time, log, () -> {}, () -> hasAllStreams);
+        status.activate();
+
+        status.pipelineFailed("pipeline", "i/o timeout");
+
+        assertThat(status.isActive()).isEqualTo(hasAllStreams);
+    }
+}
