@@ -45,6 +45,9 @@ final class AttributePublisher {
     private final Runnable publishedCallback;
     private final RetryGuard retryGuard = new RetryGuard();
 
+    /// Allows one warning for each request timeout in which no attempt is possible. etcd's attempts time out then.
+    private final RetryGuard waitWarningGuard = new RetryGuard();
+
     private volatile boolean isPublished;
 
     /// Whether this member has applied everything that was committed at some moment after its start.
@@ -81,6 +84,7 @@ final class AttributePublisher {
         this.release = release;
         this.beforePublished = beforePublished;
         this.publishedCallback = publishedCallback;
+        var _ = waitWarningGuard.tryBegin(time.nanos(), config.requestTimeoutNanos());
     }
 
     boolean isPublished() {
@@ -88,10 +92,16 @@ final class AttributePublisher {
     }
 
     void publishIfNeeded() {
-        if (isPublished
-                || status.get().leader() == 0
-                || members.get().version() == null
-                || !retryGuard.tryBegin(time.nanos(), config.requestTimeoutNanos())) {
+        if (isPublished) {
+            return;
+        }
+        if (status.get().leader() == 0 || members.get().version() == null) {
+            if (waitWarningGuard.tryBegin(time.nanos(), config.requestTimeoutNanos())) {
+                logFailure(Refusal.TIMED_OUT);
+            }
+            return;
+        }
+        if (!retryGuard.tryBegin(time.nanos(), config.requestTimeoutNanos())) {
             return;
         }
         // Catch up first: the release, and with it the entry format that all members can read, may have changed while

@@ -42,6 +42,20 @@ class EngineTest {
     }
 
     @Test
+    void memberWithoutALeaderLogsAFailedPublishOncePerRequestTimeout() throws Exception {
+        try (var cluster = new InMemoryCluster("a", "b", "c");
+                var log = new LogLines("etcdserver")) {
+            cluster.member("a").start();
+
+            cluster.advanceTime(18_000);
+
+            assertThat(log.lines)
+                    .filteredOn(line -> line.startsWith("publish error"))
+                    .hasSize(2);
+        }
+    }
+
+    @Test
     void putGetsOneResponseAfterWalSyncAndApply() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
             var response = member.put("a", "1");
