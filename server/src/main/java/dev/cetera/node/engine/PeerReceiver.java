@@ -72,6 +72,11 @@ final class PeerReceiver implements RaftReceiver {
     }
 
     @Override
+    public boolean isStopping() {
+        return shutdown.isStopping();
+    }
+
+    @Override
     public boolean isCongested() {
         return components.inboundFilter.isCongested();
     }

@@ -33,6 +33,11 @@ public interface RaftReceiver {
         return false;
     }
 
+    /// Returns whether this member is stopping, and so drops every message.
+    default boolean isStopping() {
+        return false;
+    }
+
     /// Reports that `member` is unreachable or that a message to it was lost.
     void unreachable(long member);
 

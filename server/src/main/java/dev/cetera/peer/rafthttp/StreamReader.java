@@ -286,7 +286,8 @@ final class StreamReader {
 
         private void deliver(Decoded decoded) {
             if (peerContext.messageReceiver().receiveFromStream(decoded, peerId) == MessageReceiver.Outcome.DROPPED
-                    && status.isActive()) {
+                    && status.isActive()
+                    && !peerContext.raftReceiver().isStopping()) {
                 peerContext
                         .log()
                         .logMerged("dropped internal raft message from " + idText()
