@@ -15,6 +15,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 @Order(7)
 class ClusterSimulationTest {
@@ -35,6 +36,7 @@ class ClusterSimulationTest {
 
     @Test
     @Tag("release")
+    @Timeout(3_600)
     void longRunCoversEveryKindOfRequestFaultAndEvent() {
         var sum = runEachSize(LONG_RUN_SEEDS);
         assertWorkloadRan(sum, LONG_RUN_SEEDS);

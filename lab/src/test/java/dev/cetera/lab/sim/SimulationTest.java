@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class SimulationTest {
     private static final int SEEDS = Integer.getInteger("cetera.seeds", 1_000);
@@ -34,6 +35,7 @@ class SimulationTest {
 
     @Test
     @Tag("release")
+    @Timeout(3_600)
     void longRunCoversEveryEventOfTheIndex() {
         var events = assertSurvivesCrashes(LONG_RUN_SEEDS).stream()
                 .flatMap(report -> report.indexEvents().keySet().stream())
