@@ -9,7 +9,7 @@ confirmRestart: ""
 # The etcd release that a new cluster presents: "3.3" to "3.7", or latest.
 initialClusterRelease: latest
 clusterDomain: cluster.local
-# How long the member of a deleted pod keeps running. Use at least half the time for which the cluster's DNS caches a name.
+# How long pods 0 to 2 keep running after their deletion. Use at least half the time for which the cluster's DNS caches a name.
 stopDelaySeconds: 15
 
 image:

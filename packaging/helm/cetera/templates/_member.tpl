@@ -114,11 +114,12 @@ spec:
       {{- /*
       Two members that restart in a row cannot connect while DNS has both their old addresses, so the third must keep running.
       It stops two delays after the first has started. Kubernetes can ignore minReadySeconds with the policy Parallel.
+      Updates end with pods 2, 1 and 0. Only these wait, so that a large cluster's update is not longer by a delay for each member.
       */}}
       lifecycle:
         preStop:
           exec:
-            command: [/usr/bin/busybox, sleep, {{ quote $stopDelay }}]
+            command: [/usr/bin/bash, -c, 'case $POD_NAME in *-[012]) busybox sleep {{ $stopDelay }} ;; esac']
       {{- end }}
       resources: {{- toYaml .Values.resources | nindent 8 }}
       volumeMounts:

@@ -79,7 +79,7 @@ class ChartInteropTest {
         // Null removes the value, which a release of an older chart lacks too.
         for (var settings : List.of("", ",stopDelaySeconds=null")) {
             var statefulSet = render("statefulset", settings);
-            assertThat(Yaml.text(statefulSet, PRE_STOP_COMMAND + ".2")).isEqualTo("15");
+            assertThat(Yaml.text(statefulSet, PRE_STOP_COMMAND + ".2")).contains("sleep 15 ");
             assertThat(Yaml.get(statefulSet, gracePeriod).getAsInt()).isEqualTo(45);
         }
         var withoutDelay = render("statefulset", ",stopDelaySeconds=0");
@@ -213,10 +213,8 @@ class ChartInteropTest {
                 .hasSize(3)
                 .allMatch(line -> line.contains(Releases.NEWEST.text()));
 
-        var preStop = Yaml.list(render("statefulset", ",stopDelaySeconds=1"), PRE_STOP_COMMAND).stream()
-                .map(JsonElement::getAsString)
-                .toList();
-        assertThat(pods.get(0).start(preStop).exitCode()).isZero();
+        assertThat(preStopTrace(user, "db-cetera-2")).contains("+ busybox sleep 1");
+        assertThat(preStopTrace(user, "db-2-cetera-3")).doesNotContain("sleep");
 
         // The job of a scale-down, which reads the old count.
         var leaveContainer = Yaml.get(render("leave", ",replicaCount=2"), "spec.template.spec.containers.0");
@@ -226,6 +224,19 @@ class ChartInteropTest {
                         .etcdctl(tls + "0." + domain + ":2379 member list")
                         .lines())
                 .hasSize(2);
+    }
+
+    /// Runs the `preStop` hook in the image, and returns the shell's trace of it.
+    private String preStopTrace(int user, String podName) throws Exception {
+        var command = Yaml.list(render("statefulset", ",stopDelaySeconds=1"), PRE_STOP_COMMAND).stream()
+                .map(JsonElement::getAsString)
+                .toList();
+        var hook = new Container(sandbox, 1, user)
+                .setEnv("POD_NAME", podName)
+                .setEnv("SHELLOPTS", "xtrace")
+                .start(command);
+        assertThat(hook.exitCode()).isZero();
+        return hook.log();
     }
 
     /// @param settings appended to those for TLS
