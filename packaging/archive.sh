@@ -175,8 +175,21 @@ add_man_pages() {
 }
 
 add_manual() {
-  mkdir -p "$tree/share/doc/cetera"
-  cp -R "$work/sources"/{README.md,CHANGELOG.md,CONTRIBUTING.md,SECURITY.md,docs} "$tree/share/doc/cetera"
+  local manual=$tree/share/doc/cetera page
+  mkdir -p "$manual"
+  cp -R "$work/sources"/{README.md,CHANGELOG.md,CONTRIBUTING.md,SECURITY.md,docs} "$manual"
+  find "$manual" -name '*.md' | while read -r page; do replace_source_links "$page"; done
+}
+
+# Replaces each link from page $1 to a file that only the sources have with that file's path.
+replace_source_links() {
+  local target path
+  { grep -oP '\]\(\K[\w./-]+(?=\))' "$1" || true; } | sort -u | while read -r target; do
+    [ ! -e "${1%/*}/$target" ] || continue
+    path=${target##*../}
+    sed -i -E -e "s|\[$path\]\($target\)|\`$path\` in the sources|g" \
+      -e "s|\[([^][]+)\]\($target\)|\1 (\`$path\` in the sources)|g" "$1"
+  done
 }
 
 build_archive() {

@@ -169,6 +169,18 @@ class ArchiveInteropTest {
     }
 
     @Test
+    void theManualLinksOnlyToItsOwnFiles() throws Exception {
+        var links = sandbox.run("""
+                cd "$1/share/doc/cetera"
+                grep -roP --include='*.md' '[]][(]\\K[\\w./-]+(?=[#)])' . | while IFS=: read -r page target; do
+                  if [ -e "${page%/*}/$target" ]; then echo found; else echo "$page: $target"; fi
+                done
+                """, HOME);
+
+        assertThat(links.lines().distinct()).containsExactly("found");
+    }
+
+    @Test
     void theNoticeListsTheGroupOfEveryLibrary() throws Exception {
         var groups = sandbox.run("""
                 jq -r '.components[] | select(.type == "library" and .group != "dev.cetera") | .group' "$1/sbom.cdx.json"
