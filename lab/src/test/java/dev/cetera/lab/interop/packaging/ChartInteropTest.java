@@ -213,8 +213,8 @@ class ChartInteropTest {
                 .hasSize(3)
                 .allMatch(line -> line.contains(Releases.NEWEST.text()));
 
-        assertThat(preStopTrace(user, "db-cetera-2")).contains("+ busybox sleep 1");
-        assertThat(preStopTrace(user, "db-2-cetera-3")).doesNotContain("sleep");
+        assertThat(preStopTrace(sandbox, user, "db-cetera-2")).contains("+ busybox sleep 1");
+        assertThat(preStopTrace(sandbox, user, "db-2-cetera-3")).doesNotContain("sleep");
 
         // The job of a scale-down, which reads the old count.
         var leaveContainer = Yaml.get(render("leave", ",replicaCount=2"), "spec.template.spec.containers.0");
@@ -227,7 +227,7 @@ class ChartInteropTest {
     }
 
     /// Runs the `preStop` hook in the image, and returns the shell's trace of it.
-    private String preStopTrace(int user, String podName) throws Exception {
+    private String preStopTrace(Sandbox sandbox, int user, String podName) throws Exception {
         var command = Yaml.list(render("statefulset", ",stopDelaySeconds=1"), PRE_STOP_COMMAND).stream()
                 .map(JsonElement::getAsString)
                 .toList();
