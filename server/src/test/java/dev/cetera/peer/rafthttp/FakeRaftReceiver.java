@@ -28,6 +28,8 @@ final class FakeRaftReceiver implements RaftReceiver {
     volatile Membership membership = new Membership(List.of(), Set.of(), null);
     volatile boolean queueFull;
     volatile boolean congested;
+    volatile boolean stopping;
+    final AtomicInteger offeredMessages = new AtomicInteger();
     volatile boolean supportsFailover;
     volatile @Nullable String verificationError;
     volatile @Nullable CountDownLatch diskReady;
@@ -86,7 +88,13 @@ final class FakeRaftReceiver implements RaftReceiver {
 
     @Override
     public boolean receive(Message message) {
-        return !queueFull && received.add(message);
+        offeredMessages.incrementAndGet();
+        return !queueFull && !stopping && received.add(message);
+    }
+
+    @Override
+    public boolean isStopping() {
+        return stopping;
     }
 
     @Override

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.cluster.Member;
 import dev.cetera.http.BusyThreads;
+import dev.cetera.logs.LogLines;
 import dev.cetera.net.EventLoops;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
@@ -21,6 +22,8 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class PeerTransportTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -87,6 +90,28 @@ final class PeerTransportTest {
         await("the stream from 2 is read", TIMEOUT, () -> member1.peerTransport.receivesFrom(2));
         assertThat(member1.peerTransport.receivesFrom(3)).isFalse();
         assertThat(member1.raftReceiver.timesUnreachable(2)).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void droppedMessageIsLoggedAsOverloadUnlessTheMemberIsStopping(boolean stopping) {
+        var member1 = member(1);
+        var member2 = member(2);
+        member1.start(member1.asMember(), member2.asMember());
+        member2.start(member1.asMember(), member2.asMember());
+        awaitStreams(member1, 2);
+        awaitStreams(member2, 1);
+        member2.raftReceiver.stopping = stopping;
+        member2.raftReceiver.queueFull = !stopping;
+
+        try (var log = new LogLines("rafthttp")) {
+            member1.peerTransport.send(List.of(append(2, 1, 3, 0, 1), append(2, 1, 3, 1, 1)));
+
+            // The first is logged before the second is offered.
+            await("both appends", TIMEOUT, () -> member2.raftReceiver.offeredMessages.get() == 2);
+            assertThat(log.lines.stream().anyMatch(line -> line.contains("receiving buffer is full")))
+                    .isEqualTo(!stopping);
+        }
     }
 
     /// Sends a congested member one append, which pauses the stream, and then another and a heartbeat.
