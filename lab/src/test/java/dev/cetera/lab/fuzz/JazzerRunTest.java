@@ -44,7 +44,8 @@ final class JazzerRunTest {
         var corpusFile = Files.writeString(corpus.resolve("given"), "a longer input than the seed");
         var run = new JazzerRun(plantedTarget(), PlantedHarness.class, evidence, corpus);
 
-        var result = run.run(TIME_LIMIT, 1, "-runs=100000");
+        // libFuzzer limits its peak resident size, which it inherits from this JVM.
+        var result = run.run(TIME_LIMIT, 1, "-runs=100000", "-rss_limit_mb=0");
 
         assertThat(result.executions()).isEqualTo(100_000);
         assertThat(result.edges()).isPositive();
