@@ -31,8 +31,6 @@ max-snapshots: 5
 max-wals: 5
 # Disk space beyond max-wals for members that catch up; 0 selects the default.
 catch-up-wal-bytes: 0
-# Compile the request paths at startup, with load on a temporary store.
-warm-up: true
 # Comma-separated origins allowed by CORS; * allows any. Unless set, it is * from release 3.4.
 # cors: ""
 # Comma-separated host names accepted in HTTP requests without TLS; * accepts any (from etcd 3.4).

@@ -45,8 +45,6 @@ final class ProcessServer implements Server {
                 .keySet()
                 .removeIf(key ->
                         key.matches("ETCD_.*|NOTIFY_SOCKET|JOURNAL_STREAM|JAVA_TOOL_OPTIONS|(JDK)?_JAVA_OPTIONS"));
-        // A variable, because an installed server may be older than the flag. The test's own flag takes precedence.
-        builder.environment().put("ETCD_WARM_UP", "false");
         var server = new ProcessServer(name, builder.start());
         server.reader.start();
         return server;

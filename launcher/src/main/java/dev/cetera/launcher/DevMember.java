@@ -68,8 +68,7 @@ final class DevMember {
                 "--listen-client-urls=" + clientUrl(),
                 "--advertise-client-urls=" + clientUrl(),
                 "--listen-peer-urls=" + peerUrl(),
-                "--initial-advertise-peer-urls=" + peerUrl(),
-                "--warm-up=false"));
+                "--initial-advertise-peer-urls=" + peerUrl()));
         command.addAll(flags);
         var builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)

@@ -63,9 +63,6 @@ public final class Main {
     private final PrintStream out;
     private final PrintStream err;
 
-    /// Whether `--warm-up` has its default. It is off for a member that a test supplies.
-    private final boolean warmsUpByDefault;
-
     /// Whether a member is being opened. Read by the signal handler.
     private volatile boolean isOpeningMember;
 
@@ -74,16 +71,14 @@ public final class Main {
     }
 
     private Main(CatchUpProgress progress) {
-        this(Standalone.nodeFactory(progress), progress, System.out, System.err, true);
+        this(Standalone.nodeFactory(progress), progress, System.out, System.err);
     }
 
     Main(NodeFactory factory, PrintStream out, PrintStream err) {
-        this(factory, new CatchUpProgress(TimeSource.system()), out, err, false);
+        this(factory, new CatchUpProgress(TimeSource.system()), out, err);
     }
 
-    private Main(
-            NodeFactory factory, CatchUpProgress progress, PrintStream out, PrintStream err, boolean warmsUpByDefault) {
-        this.warmsUpByDefault = warmsUpByDefault;
+    private Main(NodeFactory factory, CatchUpProgress progress, PrintStream out, PrintStream err) {
         this.factory = factory;
         this.progress = progress;
         this.out = out;
@@ -180,7 +175,7 @@ public final class Main {
             }
             // Before the signal handlers are installed, so that a signal ends the wait for other members.
             var discovered = Standalone.discover(config);
-            return serve(withWarmUp(discovered), logSetup.withReleaseLogFormat(factory, logs), logs, systemd);
+            return serve(discovered, logSetup.withReleaseLogFormat(factory, logs), logs, systemd);
         } catch (IOException e) {
             if (e instanceof ClusterFullException && V2ProxyStep.isFallback(config)) {
                 LOG.notice("discovery cluster full, falling back to proxy");
@@ -194,15 +189,6 @@ public final class Main {
         } finally {
             logs.flush();
         }
-    }
-
-    /// Sets `--warm-up` unless it is set, because an embedded member does not warm up by default.
-    private Config withWarmUp(Config config) {
-        return warmsUpByDefault && !config.settings().isSet(MemberSetting.WARM_UP)
-                ? config.toBuilder()
-                        .settings(config.settings().with(MemberSetting.WARM_UP.name(), "true"))
-                        .build()
-                : config;
     }
 
     private int serve(Config config, NodeFactory nodeFactory, Logs logs, SystemdNotifier systemd)

@@ -23,7 +23,7 @@ import java.util.concurrent.Executors;
 ///
 /// With the profile of an idle member, the JVM compiles the wrong methods first and is slower than with no profile.
 ///
-/// The load has the bursts of the warm-up, and kube-apiserver's requests one at a time. A method that C2 has compiled
+/// The load has bursts of every size, and kube-apiserver's requests one at a time. A method that C2 has compiled
 /// in the training is compiled again soon after its first call. One that only C1 has compiled waits for about 50,000
 /// calls, which a light load takes long to reach.
 ///
@@ -85,7 +85,7 @@ final class TrainingLoad {
             }
             for (int i = 0; i < Math.max(BURST_CYCLES, sequentialCycles); i++) {
                 if (i < BURST_CYCLES) {
-                    workload.cycle(() -> true);
+                    workload.cycle();
                 }
                 if (i < sequentialCycles) {
                     workload.sequentialCycle();

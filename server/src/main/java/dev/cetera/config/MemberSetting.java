@@ -66,8 +66,8 @@ public final class MemberSetting {
                     "catch-up-wal-bytes",
                     "0",
                     "Disk space beyond --max-wals for members that catch up; 0 selects the default.");
-    public static final Setting<Boolean> WARM_UP = MEMBER.ceteraOnly()
-            .bool("warm-up", "true", "Compile the request paths at startup, with load on a temporary store.");
+    static final Setting<Boolean> WARM_UP =
+            MEMBER.withSupport(IGNORED).ceteraOnly().bool("warm-up", "true", "Compile the request paths at startup.");
     static final Setting<String> CORS = MEMBER.withSupport(CONFIG_COMPONENT)
             .text(
                     "cors",

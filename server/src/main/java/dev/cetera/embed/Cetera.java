@@ -4,10 +4,8 @@ import dev.cetera.config.Config;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.metrics.Metrics;
-import dev.cetera.net.EventLoops;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -79,31 +77,9 @@ public final class Cetera implements AutoCloseable {
     static Cetera start(
             Config config, NodeFactory factory, Consumer<LogLevel> onLogLevelChange, Consumer<Throwable> onFatal)
             throws IOException {
-        return start(config, factory, onLogLevelChange, onFatal, WarmUp.Limits.defaults());
-    }
-
-    /// As [#start(Config, NodeFactory, Consumer, Consumer)], with other bounds for the warm-up.
-    static Cetera start(
-            Config config,
-            NodeFactory factory,
-            Consumer<LogLevel> onLogLevelChange,
-            Consumer<Throwable> onFatal,
-            WarmUp.Limits warmUpLimits)
-            throws IOException {
-        var server = new MemberServer(config, EventLoops::create);
-        server.start(factory, onLogLevelChange, onFatal, warmUpLimits);
+        var server = new MemberServer(config);
+        server.start(factory, onLogLevelChange, onFatal);
         return new Cetera(server);
-    }
-
-    /// Starts a member of a [ScratchCluster]. If it fails, so do its requests.
-    static Cetera startScratch(Config config, Path directory, NodeFactory factory) throws IOException {
-        var server = new MemberServer(config, () -> EventLoops.withSocketDirectory(directory));
-        server.start(factory, _ -> {}, _ -> {}, WarmUp.Limits.defaults());
-        return new Cetera(server);
-    }
-
-    long memberId() {
-        return server.memberId();
     }
 
     Metrics metrics() {
@@ -130,12 +106,7 @@ public final class Cetera implements AutoCloseable {
     /// the member, this method returns when that has finished, so the member can then be started again.
     @Override
     public void close() {
-        server.close(true);
-    }
-
-    /// Closes a member whose clients and peers are being closed too, without waiting for them.
-    void discard() {
-        server.close(false);
+        server.close();
     }
 
     /// Waits up to `millis` milliseconds until the member serves clients.

@@ -198,7 +198,7 @@ final class ClientPort implements AutoCloseable {
     }
 
     /// Returns the number of unary calls and v2 requests that wait for their response.
-    long callsInFlight() {
+    private long callsInFlight() {
         var grpc = services;
         var http = v2.get();
         return (grpc == null ? 0 : grpc.unaryInFlight()) + (http == null ? 0 : http.inFlight());

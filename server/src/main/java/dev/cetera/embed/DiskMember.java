@@ -31,7 +31,6 @@ import dev.cetera.rpc.watch.WatchService;
 import dev.cetera.token.SimpleTokenProvider;
 import dev.cetera.token.TokenOptions;
 import dev.cetera.version.Version;
-import dev.cetera.wal.WalOptions;
 import dev.cetera.watch.EventRing;
 import dev.cetera.watch.WatchLimits;
 import io.grpc.ServerServiceDefinition;
@@ -68,8 +67,7 @@ final class DiskMember implements NodeFactory.RunningMember {
     static DiskMember start(
             Config config, Metrics metrics, NodeFactory.PeerAccess peerAccess, Consumer<Throwable> onFatal)
             throws IOException {
-        return start(
-                config, metrics, peerAccess, onFatal, new CatchUpProgress(TimeSource.system()), WalOptions.DEFAULTS);
+        return start(config, metrics, peerAccess, onFatal, new CatchUpProgress(TimeSource.system()));
     }
 
     /// Starts a member whose progress the caller can observe before this method returns.
@@ -78,8 +76,7 @@ final class DiskMember implements NodeFactory.RunningMember {
             Metrics metrics,
             NodeFactory.PeerAccess peerAccess,
             Consumer<Throwable> onFatal,
-            CatchUpProgress catchUp,
-            WalOptions walOptions)
+            CatchUpProgress catchUp)
             throws IOException {
         var binder = new MetricsBinder(metrics);
         binder.bind(catchUp);
@@ -110,7 +107,6 @@ final class DiskMember implements NodeFactory.RunningMember {
                 .withRelease(peerAccess.release())
                 .withTokens(tokenProvider)
                 .withCatchUp(catchUp)
-                .withWalOptions(walOptions)
                 .withBeforePublished(peerAccess.acceptClients())
                 .withOnRemoved(() -> onFatal.accept(new RemovedException()));
         var memberConfig = memberConfig(config);

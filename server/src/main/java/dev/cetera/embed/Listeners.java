@@ -330,15 +330,6 @@ public final class Listeners {
                 : Optional.of(ClusterCaSettings.status(memberCertificates));
     }
 
-    /// Returns the TLS settings of the client URLs if one of them uses TLS, otherwise those of the peer URLs if one of
-    /// them does, and otherwise null. With `--cluster-ca` they name no files.
-    Config.@Nullable Tls tlsInUse() {
-        if (config.addresses().listenClient().stream().anyMatch(Url::isSecure)) {
-            return clientTlsConfig;
-        }
-        return config.addresses().listenPeer().stream().anyMatch(Url::isSecure) ? peerTlsConfig : null;
-    }
-
     /// Logs the client TLS settings. Called once the member is running.
     void logClientTls() {
         if (memberCertificates != null) {

@@ -1,11 +1,9 @@
 package dev.cetera.embed;
 
-import dev.cetera.config.Clustering.Beginning;
 import dev.cetera.config.Config;
 import dev.cetera.config.Config.MetricsDetail;
 import dev.cetera.config.FeatureGate;
 import dev.cetera.config.MemberSetting;
-import dev.cetera.config.Url;
 import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.listener.HttpListener;
 import dev.cetera.logs.Log;
@@ -33,7 +31,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Starts a member and its ports, and stops them, each in the required order.
@@ -42,7 +39,6 @@ import org.jspecify.annotations.Nullable;
 final class MemberServer {
     private static final Log LOG = Log.of("embed");
     private static final Log MEMBER_LOG = Log.of("etcdserver");
-    private static final String STOPPING = "the member is stopping";
 
     private final Config config;
     private final PresentedRelease release;
@@ -60,36 +56,28 @@ final class MemberServer {
     /// Null if the member has a WAL from an earlier start.
     private volatile @Nullable FirstStart firstStart;
 
-    /// Null until the member is ready, and if it does not warm up.
-    private volatile @Nullable WarmUp warmUp;
-
-    /// Whether the member may still decide to warm up before it serves, or is doing so.
-    private volatile boolean delaysClients;
+    private volatile boolean servesClients;
 
     /// Completes when [#start] returns or throws.
     private final CompletableFuture<Void> startEnded = new CompletableFuture<>();
 
     private volatile boolean closed;
 
-    MemberServer(Config config, Supplier<EventLoops> eventLoops) {
+    MemberServer(Config config) {
         this.config = config;
         this.release = new PresentedRelease(DiskMember.estimateRelease(config));
         this.metrics = new Metrics(
                 config.metrics() == MetricsDetail.EXTENSIVE ? Metrics.Detail.WITH_DURATIONS : Metrics.Detail.BASIC);
-        this.eventLoops = eventLoops.get();
+        this.eventLoops = EventLoops.create();
     }
 
     /// Starts the member, or releases everything if that fails.
-    void start(
-            NodeFactory factory,
-            Consumer<LogLevel> onLogLevelChange,
-            Consumer<Throwable> onFatal,
-            WarmUp.Limits warmUpLimits)
+    void start(NodeFactory factory, Consumer<LogLevel> onLogLevelChange, Consumer<Throwable> onFatal)
             throws IOException {
         try {
-            open(factory, onLogLevelChange, cause -> reportFatal(cause, onFatal), warmUpLimits);
+            open(factory, onLogLevelChange, cause -> reportFatal(cause, onFatal));
         } catch (Throwable error) { // includes Errors, such as from an incompatible gRPC on the class path
-            close(true);
+            close();
             undoFirstStart();
             throw error;
         } finally {
@@ -108,16 +96,10 @@ final class MemberServer {
         }
     }
 
-    private void open(
-            NodeFactory factory,
-            Consumer<LogLevel> onLogLevelChange,
-            Consumer<Throwable> onFatal,
-            WarmUp.Limits warmUpLimits)
+    private void open(NodeFactory factory, Consumer<LogLevel> onLogLevelChange, Consumer<Throwable> onFatal)
             throws IOException {
         firstStart = DiskMember.firstStart(config);
         boolean isNew = DiskMember.isNew(config);
-        boolean bootstraps = isNew && config.clustering().beginning() == Beginning.FOUND;
-        delaysClients = warmsUp() && !bootstraps;
         var limits = new RpcLimits(config.limits().maxTxnOps(), config.limits().maxRequestBytes());
         var listeners = new Listeners(config, eventLoops, this::trustedCaRequiresCerts);
         var peers = new PeerPort(config, release, metrics, eventLoops, listeners, limits.maxMessageBytes());
@@ -130,8 +112,7 @@ final class MemberServer {
             clients.tryListen();
         }
         SettingsLogger.logSummary(config, release.get());
-        var access = new NodeFactory.PeerAccess(
-                peers.transport(), peers.clientListener(), release, () -> listenUnlessDelayed(clients, peers));
+        var access = new NodeFactory.PeerAccess(peers.transport(), peers.clientListener(), release, clients::tryListen);
         var running = factory.start(config, metrics, access, onFatal);
         member = running;
         var node = running.node();
@@ -159,7 +140,6 @@ final class MemberServer {
         // Disconnect clients, because open watches would keep reporting the diverged revisions.
         var _ = running.diverged().thenRun(clients::disconnect);
         var _ = running.ready()
-                .thenCompose(_ -> warmUp(node, peers, listeners, warmUpLimits))
                 .thenRun(() -> serve(running, clients, registry, onLogLevelChange))
                 .whenComplete((_, error) -> {
                     if (error != null) {
@@ -167,43 +147,6 @@ final class MemberServer {
                         onFatal.accept(cause);
                     }
                 });
-    }
-
-    /// The default of the flag applies only to the server program, which sets it.
-    private boolean warmsUp() {
-        return config.settings().isSet(MemberSetting.WARM_UP)
-                && config.settings().get(MemberSetting.WARM_UP);
-    }
-
-    /// Starts the warm-up, if there is one, and returns a future that completes when the member should serve.
-    private CompletableFuture<Void> warmUp(Node node, PeerPort peers, Listeners listeners, WarmUp.Limits limits) {
-        if (!warmsUp()) {
-            return CompletableFuture.completedFuture(null);
-        }
-        var shape = new ScratchCluster.ClusterSpec(
-                release.get(),
-                node.members().size() > 1,
-                !config.addresses().listenClient().stream().allMatch(Url::isSecure),
-                listeners.tlsInUse());
-        var newWarmUp = new WarmUp(
-                limits,
-                shape,
-                () -> delaysClients && peers.hasQuorumWithout(node),
-                () -> metrics.grpc.requests() + metrics.v2.requests() + (long) metrics.server.proposalsApplied.value(),
-                clientListener()::callsInFlight);
-        warmUp = newWarmUp;
-        if (closed) {
-            newWarmUp.stop(STOPPING);
-        }
-        return newWarmUp.start();
-    }
-
-    /// Connections that are accepted during a warm-up would wait for it, instead of moving to another member.
-    private void listenUnlessDelayed(ClientPort clients, PeerPort peers) {
-        var running = member;
-        if (!delaysClients || (running != null && !peers.hasQuorumWithout(running.node()))) {
-            clients.tryListen();
-        }
     }
 
     /// Reports a fatal error on a new thread. The callback may wait for [#close], which joins the member's threads,
@@ -238,7 +181,7 @@ final class MemberServer {
             var _ = serving.exceptionally(_ -> null).join();
             // A start that binds a port on closed event loops would wait forever.
             startEnded.join();
-            close(true);
+            close();
             start.removeFilesIfUnused();
         }
     }
@@ -262,7 +205,7 @@ final class MemberServer {
         } catch (BindFailure error) {
             throw new CompletionException(error);
         }
-        delaysClients = false;
+        servesClients = true;
         clients.logServing();
         // Dependent actions may block, and this is the apply thread.
         Thread.ofVirtual().name("serving").start(() -> serving.complete(null));
@@ -280,7 +223,7 @@ final class MemberServer {
         for (var url : config.addresses().listenMetrics()) {
             var port = HttpListener.bind(eventLoops, listeners.metricsAddress(url), ConnectionTimeouts.DEFAULT);
             metricsListeners.add(port);
-            port.serve(OpsRoutes.forMetricsPort(node, metrics, () -> delaysClients));
+            port.serve(OpsRoutes.forMetricsPort(node, metrics, () -> !servesClients));
             LOG.info("listening for metrics on " + url);
         }
     }
@@ -300,10 +243,6 @@ final class MemberServer {
         return Objects.requireNonNull(clientListener);
     }
 
-    long memberId() {
-        return Objects.requireNonNull(member).node().memberId();
-    }
-
     Metrics metrics() {
         return metrics;
     }
@@ -313,9 +252,7 @@ final class MemberServer {
     }
 
     /// See [Cetera#close].
-    ///
-    /// @param gracefully whether to transfer leadership and wait for the calls in progress
-    synchronized void close(boolean gracefully) {
+    synchronized void close() {
         if (closed) {
             return;
         }
@@ -323,18 +260,10 @@ final class MemberServer {
         if (recoveryWatcher != null) {
             recoveryWatcher.close();
         }
-        var currentWarmUp = warmUp;
-        if (currentWarmUp != null) {
-            currentWarmUp.stop(STOPPING);
-        }
         // Defer any interrupt until the end. Otherwise the steps below would abort and leak ports and threads.
         boolean interrupted = false;
         try {
-            if (gracefully) {
-                stopServing();
-            } else if (clientListener != null) {
-                clientListener.close();
-            }
+            stopServing();
         } catch (InterruptedException _) {
             interrupted = true;
             if (clientListener != null) {
@@ -353,9 +282,6 @@ final class MemberServer {
         } finally {
             interrupted |= Thread.interrupted();
             closeNetwork();
-            if (currentWarmUp != null) {
-                currentWarmUp.awaitEnd();
-            }
             failServing(new IOException("the member was closed"));
             if (interrupted) {
                 Thread.currentThread().interrupt();

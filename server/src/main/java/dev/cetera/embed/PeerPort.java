@@ -115,18 +115,6 @@ final class PeerPort implements AutoCloseable {
         transport.start(member.raftReceiver());
     }
 
-    /// Returns whether another member leads, and a quorum without this member is connected.
-    boolean hasQuorumWithout(Node node) {
-        var voters = node.members().stream()
-                .filter(candidate -> !candidate.learner())
-                .toList();
-        long connectedVoters = voters.stream()
-                .filter(voter -> voter.id() != node.memberId()
-                        && transport.activeSince(voter.id()).isPresent())
-                .count();
-        return node.hasLeader() && !node.isLeader() && connectedVoters > voters.size() / 2;
-    }
-
     @Override
     public void close() {
         transport.close();

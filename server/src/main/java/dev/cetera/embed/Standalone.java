@@ -5,7 +5,6 @@ import dev.cetera.logs.LogLevel;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.spi.CatchUpProgress;
 import dev.cetera.version.Version;
-import dev.cetera.wal.WalOptions;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -42,7 +41,7 @@ public final class Standalone {
     /// Like [#openMember], for a member that reports how far it is with a long start.
     public static NodeFactory nodeFactory(CatchUpProgress progress) {
         return (config, metrics, peerAccess, onFatal) ->
-                DiskMember.start(config, metrics, peerAccess, onFatal, progress, WalOptions.DEFAULTS);
+                DiskMember.start(config, metrics, peerAccess, onFatal, progress);
     }
 
     /// Binds the ports and starts the member that `factory` creates.

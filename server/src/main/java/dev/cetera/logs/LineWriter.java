@@ -62,9 +62,6 @@ final class LineWriter extends Handler {
 
     @Override
     public void publish(LogRecord record) {
-        if (MutedThreads.isCurrentThreadMuted()) {
-            return; // a library's line
-        }
         if (!isLoggable(record)) {
             return;
         }

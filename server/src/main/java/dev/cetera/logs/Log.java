@@ -44,9 +44,7 @@ public final class Log {
         var record = new EventRecord(LogLevel.CRITICAL.level(), text, null);
         record.setLoggerName(logger.getName());
         record.setThrown(error);
-        if (!MutedThreads.isCurrentThreadMuted()) {
-            logger.log(record);
-        }
+        logger.log(record);
     }
 
     public void error(String text) {
@@ -68,7 +66,7 @@ public final class Log {
     /// Logs `text` in the text format, or `event` in the structured formats.
     public void log(LogLevel level, String text, @Nullable LogEvent event) {
         Level julLevel = level.level();
-        if (logger.isLoggable(julLevel) && !MutedThreads.isCurrentThreadMuted()) {
+        if (logger.isLoggable(julLevel)) {
             var record = new EventRecord(julLevel, text, event);
             record.setLoggerName(logger.getName());
             logger.log(record);

@@ -144,15 +144,6 @@ public final class GrpcMetrics {
         return counters;
     }
 
-    /// Returns the number of request messages so far, including those of streams.
-    public synchronized long requests() {
-        long sum = 0;
-        for (var method : methods.values()) {
-            sum += method.received.value();
-        }
-        return sum;
-    }
-
     /// Counts a request by the API version that its client reports, which is null if it reports none.
     public void recordRequest(MethodDescriptor.MethodType type, @Nullable String clientVersion) {
         boolean unary = type == MethodDescriptor.MethodType.UNARY;

@@ -54,11 +54,6 @@ public final class V2Metrics {
         storeStats = stats;
     }
 
-    /// Returns the number of requests so far, without watches.
-    public long requests() {
-        return received.values().stream().mapToLong(Counter::value).sum();
-    }
-
     /// Counts a request by one of the five HTTP methods of `/v2/keys`, or `QGET`.
     public void recordReceived(String method) {
         received.computeIfAbsent(

@@ -34,7 +34,6 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.StandardSocketOptions;
 import java.net.UnixDomainSocketAddress;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -68,7 +67,6 @@ public final class EventLoops implements AutoCloseable {
     private final ClientMemory peerMemory = ClientMemory.forPeers();
     private final HeapPool heapPool;
     private volatile @Nullable InetSocketAddress sourceAddress;
-    private volatile @Nullable Path socketDirectory;
 
     EventLoops(
             IoHandlerFactory ioHandlerFactory,
@@ -131,30 +129,16 @@ public final class EventLoops implements AutoCloseable {
 
     /// As [#create()], for a proxy that opens one outgoing connection for each one that it accepts.
     public static EventLoops forProxy() {
-        return create(
-                ConnectionLimit.ofProcess(2),
-                HeapPlan.CURRENT.newProxyPool(),
-                ClientMemory.PROXY_UNSENT_BYTES,
-                processors());
-    }
-
-    /// As [#create()], with one client loop, and with the names of Unix sockets relative to a directory.
-    public static EventLoops withSocketDirectory(Path socketDirectory) {
-        var loops = create(ConnectionLimit.ofProcess(), HeapPlan.CURRENT.newPool(), ClientMemory.UNSENT_BYTES, 1);
-        loops.socketDirectory = socketDirectory;
-        return loops;
+        return create(ConnectionLimit.ofProcess(2), HeapPlan.CURRENT.newProxyPool(), ClientMemory.PROXY_UNSENT_BYTES);
     }
 
     /// As [#create()], with the given connection limit.
     static EventLoops create(ConnectionLimit limit) {
-        return create(limit, HeapPlan.CURRENT.newPool(), ClientMemory.UNSENT_BYTES, processors());
+        return create(limit, HeapPlan.CURRENT.newPool(), ClientMemory.UNSENT_BYTES);
     }
 
-    private static int processors() {
-        return Runtime.getRuntime().availableProcessors();
-    }
-
-    private static EventLoops create(ConnectionLimit limit, HeapPool pool, long unsentBytes, int threads) {
+    private static EventLoops create(ConnectionLimit limit, HeapPool pool, long unsentBytes) {
+        int threads = Runtime.getRuntime().availableProcessors();
         return Epoll.isAvailable()
                 ? new EventLoops(
                         EpollIoHandler.newFactory(MAX_EVENTS, DefaultSelectStrategyFactory.INSTANCE),
@@ -226,9 +210,7 @@ public final class EventLoops implements AutoCloseable {
     }
 
     /// Returns this transport's address for a Unix socket path.
-    public SocketAddress unixAddress(String name) {
-        var directory = socketDirectory;
-        var path = directory == null ? name : directory.resolve(name).toString();
+    public SocketAddress unixAddress(String path) {
         return Epoll.isAvailable() ? new DomainSocketAddress(path) : UnixDomainSocketAddress.of(path);
     }
 

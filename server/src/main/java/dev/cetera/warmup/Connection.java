@@ -23,7 +23,6 @@ import io.netty.handler.codec.http2.Http2HeadersEncoder;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.AsciiString;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -72,16 +71,13 @@ final class Connection implements AutoCloseable {
         flush();
     }
 
-    /// Opens a TCP or Unix socket connection, with TLS unless `tls` is null.
+    /// Opens a TCP connection, with TLS unless `tls` is null.
     static Connection open(EventLoops loops, SocketAddress address, @Nullable SslContext tls)
             throws IOException, InterruptedException {
         var reader = new FrameReader();
         var connectFuture = new Bootstrap()
                 .group(loops.peerLoops())
-                .channel(
-                        address instanceof InetSocketAddress
-                                ? loops.outgoingChannelType()
-                                : loops.outgoingUnixChannelType())
+                .channel(loops.outgoingChannelType())
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {

@@ -14,7 +14,6 @@ import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.MemberListRequest;
-import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
 import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.api.etcdserverpb.WatchCancelRequest;
@@ -31,7 +30,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Sends one cluster the common requests of etcd's Go client and of kube-apiserver, in cycles of about 800. A cycle
@@ -65,14 +63,6 @@ public final class Workload implements AutoCloseable {
         connections.add(Connection.open(loops, address, tls));
     }
 
-    /// Asks the member of the first connection to transfer its leadership.
-    public void moveLeader(long target) throws IOException, InterruptedException {
-        call(
-                connections.getFirst(),
-                MaintenanceGrpc.getMoveLeaderMethod(),
-                MoveLeaderRequest.newBuilder().setTargetID(target).build());
-    }
-
     /// Reads one key on each connection.
     public void get() throws IOException, InterruptedException {
         for (var connection : connections) {
@@ -82,17 +72,12 @@ public final class Workload implements AutoCloseable {
 
     /// Runs one cycle.
     ///
-    /// @param proceed polled before each burst, and may block; once it returns false, the cycle ends at once
     /// @throws IOException if a connection fails, or many calls do
-    public void cycle(BooleanSupplier proceed) throws IOException, InterruptedException {
+    public void cycle() throws IOException, InterruptedException {
         cycleAround(lease -> {
             for (int size : BURSTS) {
-                if (!proceed.getAsBoolean()) {
-                    return false;
-                }
                 burst(size, lease);
             }
-            return true;
         });
     }
 
@@ -108,15 +93,13 @@ public final class Workload implements AutoCloseable {
                     default -> call(connection, KVGrpc.getTxnMethod(), Requests.update(randomNumber(), lease));
                 }
             }
-            return true;
         });
     }
 
     /// The frequent requests of a cycle.
     @FunctionalInterface
     private interface Traffic {
-        /// Returns whether the cycle continues.
-        boolean send(long lease) throws IOException, InterruptedException;
+        void send(long lease) throws IOException, InterruptedException;
     }
 
     private void cycleAround(Traffic traffic) throws IOException, InterruptedException {
@@ -127,9 +110,7 @@ public final class Workload implements AutoCloseable {
                 LeaseKeepAliveRequest.newBuilder().setID(lease).build());
         long revision = list(connection);
         var watch = watch(connection, revision);
-        if (!traffic.send(lease)) {
-            return;
-        }
+        traffic.send(lease);
         connection.send(
                 keepAlive, LeaseKeepAliveRequest.newBuilder().setID(lease).build());
         connection.send(
@@ -252,11 +233,6 @@ public final class Workload implements AutoCloseable {
     /// Returns the number of calls that have ended, or have begun to respond.
     public long calls() {
         return calls;
-    }
-
-    /// Returns the number of calls that ended without a response message.
-    public long failures() {
-        return failures;
     }
 
     @Override

@@ -54,12 +54,6 @@ public record HeapPlan(long heapBytes) {
         NESTED
     }
 
-    /// Returns the part of the maximum heap that this JVM does not use now. Garbage counts as used.
-    public long unusedBytes() {
-        var runtime = Runtime.getRuntime();
-        return heapBytes() - runtime.totalMemory() + runtime.freeMemory();
-    }
-
     /// The budgets. `docs/limits.md` lists those that clients meet.
     public enum Budget {
         // Pooled: the guaranteed parts, and the most parts

@@ -58,7 +58,7 @@ public record Program(String name, List<String> command, Map<String, String> env
         };
     }
 
-    /// As [#underLoad], for a member that serves few requests and lives for seconds. It starts with less CPU time:
+    /// As [#asShipped], for a member that serves few requests and lives for seconds. It starts with less CPU time:
     /// it uses the serial collector and a later C1, and neither C2, the cached profiles nor cache verification.
     public static Program underTest() {
         trainAotOnce();
@@ -75,18 +75,12 @@ public record Program(String name, List<String> command, Map<String, String> env
         String userOptions = Objects.requireNonNullElse(System.getenv("CETERA_JAVA_OPTS"), "");
         String testOptions = "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining"
                 + " -XX:+UseSerialGC -XX:Tier3InvocationThreshold=1000 -XX:Tier3MinInvocationThreshold=500";
-        return withoutWarmUp()
-                .withEnvironment(Map.of("CETERA_JAVA_OPTS", testOptions + " -XX:-VerifySharedSpaces " + userOptions));
+        return withEnvironment(Map.of("CETERA_JAVA_OPTS", testOptions + " -XX:-VerifySharedSpaces " + userOptions));
     }
 
     /// As [#named], for a test: `cetera` is [#underTest()], which never starts a build.
     public static Program underTest(String name) {
         return name.equals("cetera") ? underTest() : named(name);
-    }
-
-    /// As [#asShipped], without the warm-up.
-    public static Program underLoad() {
-        return asShipped().withoutWarmUp();
     }
 
     /// Returns the program under test: `bin/cetera` as built by the running Maven build, or the program
@@ -164,11 +158,6 @@ public record Program(String name, List<String> command, Map<String, String> env
         var merged = new HashMap<>(environment);
         merged.putAll(variables);
         return new Program(name, command, merged);
-    }
-
-    /// Returns a copy that does not warm up unless a flag says so. That saves seconds of CPU time at each start.
-    private Program withoutWarmUp() {
-        return name.startsWith("etcd") ? this : withEnvironment(Map.of("ETCD_WARM_UP", "false"));
     }
 
     /// Returns a copy with a maximum heap such as `512m`, or this program for null. Go etcd ignores the setting.

@@ -275,7 +275,7 @@ public final class BackupLag implements Callable<Integer> {
                 .directory(root.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(root.resolve(arguments[0] + ".log").toFile());
-        builder.environment().putAll(Program.underLoad().environment());
+        builder.environment().putAll(Program.asShipped().environment());
         builder.environment().putAll(environment);
         builder.environment().put("CETERA_JAVA_OPTS", "-Xmx" + heap);
         return builder.start();

@@ -35,7 +35,7 @@ class MemberTest {
     @DisabledIfSystemProperty(named = "cetera.server", matches = ".*")
     void ceteraStartsWithItsAotCache() throws Exception {
         try (var member = Member.create(directory, "m1")) {
-            member.start(Program.underLoad());
+            member.start(Program.asShipped());
             assertThat(Files.readString(Path.of("/proc/" + member.pid() + "/maps")))
                     .contains("cetera-launcher.aot");
         }

@@ -147,7 +147,7 @@ class KubernetesInteropTest {
         var memberCertificate = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
         var tls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
         var cluster = scope.closing(Cluster.withTls(tls, scope.directory(), 1));
-        cluster.start(List.of(Program.underLoad()
+        cluster.start(List.of(Program.asShipped()
                 .withEnvironment(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.7", "CETERA_JAVA_OPTS", "-Xmx256m"))));
         var store = cluster.connection(cluster.member(0));
         var api = scope.closing(

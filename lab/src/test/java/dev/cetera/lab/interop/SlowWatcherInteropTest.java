@@ -57,7 +57,7 @@ class SlowWatcherInteropTest {
     void start() throws IOException, InterruptedException {
         member = scope.closing(Member.create(scope.directory(), "solo"));
         // With a small heap, a server that buffers unread events fails instead of growing.
-        member.start(Program.underLoad().withEnvironment(Map.of("CETERA_JAVA_OPTS", "-Xmx512m")));
+        member.start(Program.asShipped().withEnvironment(Map.of("CETERA_JAVA_OPTS", "-Xmx512m")));
         rawConnection = scope.closing(new RawConnection(member));
     }
 

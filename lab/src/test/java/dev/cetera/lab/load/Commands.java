@@ -21,7 +21,7 @@ final class Commands {
 
     /// "cetera" is what the tests try.
     static ServerOptions serverOptions() {
-        return new ServerOptions(name -> name.equals("cetera") ? Program.underLoad() : Program.named(name));
+        return new ServerOptions(name -> name.equals("cetera") ? Program.asShipped() : Program.named(name));
     }
 
     static Output run(Object command, String... arguments) {

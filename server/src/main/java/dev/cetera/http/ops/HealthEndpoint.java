@@ -27,10 +27,10 @@ final class HealthEndpoint implements HttpRouter.Handler {
 
     private final Node node;
     private final Metrics metrics;
-    private final BooleanSupplier warmingUp;
+    private final BooleanSupplier starting;
 
-    HealthEndpoint(Node node, Metrics metrics, BooleanSupplier warmingUp) {
-        this.warmingUp = warmingUp;
+    HealthEndpoint(Node node, Metrics metrics, BooleanSupplier starting) {
+        this.starting = starting;
         this.node = node;
         this.metrics = metrics;
     }
@@ -76,7 +76,7 @@ final class HealthEndpoint implements HttpRouter.Handler {
     }
 
     private Response readSucceeded() {
-        return warmingUp.getAsBoolean() ? unhealthy("WARMING UP") : healthy();
+        return starting.getAsBoolean() ? unhealthy("STARTING") : healthy();
     }
 
     private Response readFailed(String error) {

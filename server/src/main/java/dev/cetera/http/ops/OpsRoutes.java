@@ -16,12 +16,12 @@ public final class OpsRoutes {
 
     /// Returns the routes of `--listen-metrics-urls`.
     ///
-    /// @param warmingUp whether a warm-up keeps the member from serving clients
-    public static HttpRouter forMetricsPort(Node node, Metrics metrics, BooleanSupplier warmingUp) {
-        return new HttpRouter(node::release, ProbeEndpoint.routes(node, metrics, warmingUp))
+    /// @param starting whether the client port does not serve yet
+    public static HttpRouter forMetricsPort(Node node, Metrics metrics, BooleanSupplier starting) {
+        return new HttpRouter(node::release, ProbeEndpoint.routes(node, metrics, starting))
                 .with(Map.of(
                         "/health",
-                        new HealthEndpoint(node, metrics, warmingUp),
+                        new HealthEndpoint(node, metrics, starting),
                         "/metrics",
                         prometheus(metrics.registry())));
     }

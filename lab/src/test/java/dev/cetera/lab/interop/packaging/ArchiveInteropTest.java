@@ -99,7 +99,7 @@ class ArchiveInteropTest {
         assertThat(asNobody("ln -s \"$(command -v etcdctl)\" alias; ./alias version"))
                 .startsWith("etcdctl version: " + newest);
 
-        var member = sandbox.start(AS_NOBODY, "ETCD_WARM_UP=false exec etcd --data-dir first");
+        var member = sandbox.start(AS_NOBODY, "exec etcd --data-dir first");
         sandbox.awaitHealthy(member, "http://127.0.0.1:2379/readyz");
         var process = Path.of("/proc/" + member.server().pid());
         assertThat(Files.readString(process.resolve("comm"))).isEqualTo("etcd\n");
@@ -108,9 +108,8 @@ class ArchiveInteropTest {
                 .contains(newest, "STORAGE VERSION");
         member.terminate();
 
-        var restored = sandbox.start(
-                AS_NOBODY,
-                "etcdutl snapshot restore backup.db --data-dir new; ETCD_WARM_UP=false exec etcd --data-dir new");
+        var restored =
+                sandbox.start(AS_NOBODY, "etcdutl snapshot restore backup.db --data-dir new; exec etcd --data-dir new");
         sandbox.awaitHealthy(restored, "http://127.0.0.1:2379/readyz");
         assertThat(asNobody("etcdctl get key")).isEqualTo("key\nvalue");
         restored.terminate();

@@ -83,7 +83,7 @@ final class Kubelet implements AutoCloseable {
         thread = Thread.ofPlatform().name("kubelet").start(this::run);
     }
 
-    /// Starts later containers with the JVM options and the warm-up of this program.
+    /// Starts later containers with the JVM options of this program.
     void useOptionsOf(Program next) {
         program = next;
     }

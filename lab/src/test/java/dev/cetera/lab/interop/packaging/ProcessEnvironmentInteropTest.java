@@ -21,7 +21,7 @@ class ProcessEnvironmentInteropTest {
     /// Runs `$2` in a new directory with the programs in `$1`, and prints both of its outputs and its exit code.
     private static final String RUN = """
             cd "$(mktemp -d -p /srv)"
-            export PATH=$1/bin:$PATH ETCDCTL_DIAL_TIMEOUT=30s ETCDCTL_COMMAND_TIMEOUT=30s ETCD_WARM_UP=false
+            export PATH=$1/bin:$PATH ETCDCTL_DIAL_TIMEOUT=30s ETCDCTL_COMMAND_TIMEOUT=30s
             code=0
             timeout 100 env --default-signal bash -o pipefail -c "$2" 2>.stderr || code=$?
             sed 's/^/stderr: /' .stderr

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.cetera.warmup;
-
-import org.jspecify.annotations.NullMarked;
