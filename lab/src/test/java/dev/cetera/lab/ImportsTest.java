@@ -39,7 +39,7 @@ class ImportsTest {
             net http http.ops http.json http.v2 http2 listener discovery
             peer.codec peer.client peer.api peer.rafthttp
             proxy.tcp proxy.grpc.call proxy.grpc.watch proxy.grpc proxy.v2
-            warmup embed training launcher
+            embed training launcher
             lab.history lab.model lab.check lab.workload lab.proxy lab.cluster
             lab.sim lab.sim.autopilot lab.sim.runner lab.fuzz lab.stats lab.clientbench lab.load
             lab.kubernetes lab.campaign lab.compare lab.failover lab.micro lab.upgrade lab.differential lab
@@ -58,7 +58,7 @@ class ImportsTest {
             "(rpc|net|http|http2|listener)(\\..*)?", "node\\..*|raft|wal|snap|bolt|disk",
             "peer\\..*", "node\\.(?!spi).*|apply|wal|snap|bolt|disk",
             // These are clients of the member's own services.
-            "http\\.json|rpc\\.concurrency|warmup|training", "node.*|rpc\\..*",
+            "http\\.json|rpc\\.concurrency|training", "node.*|rpc\\..*",
             // Proxies have no member.
             "proxy\\..*", "embed|node.*|apply|mvcc|watch|v2|raft|wal|snap|bolt",
             // Leaves of the server.

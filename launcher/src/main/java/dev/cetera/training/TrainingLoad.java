@@ -5,7 +5,6 @@ import dev.cetera.net.EventLoops;
 import dev.cetera.tls.AllowedNames;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.tls.TlsPolicy;
-import dev.cetera.warmup.Workload;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -1,4 +1,4 @@
-package dev.cetera.warmup;
+package dev.cetera.training;
 
 import static io.netty.handler.codec.http2.Http2CodecUtil.FRAME_HEADER_LENGTH;
 import static io.netty.handler.codec.http2.Http2CodecUtil.writeFrameHeader;

@@ -1,4 +1,4 @@
-package dev.cetera.warmup;
+package dev.cetera.training;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.Message;
@@ -21,7 +21,7 @@ import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.api.etcdserverpb.WatchProgressRequest;
 import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.net.EventLoops;
-import dev.cetera.warmup.FrameReader.Call;
+import dev.cetera.training.FrameReader.Call;
 import io.grpc.MethodDescriptor;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 /// paths. It overwrites keys and compacts, so it must never reach a cluster that is in use.
 ///
 /// Confined to one thread.
-public final class Workload implements AutoCloseable {
+final class Workload implements AutoCloseable {
     private static final int[] BURSTS = {1, 1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 2, 4, 4, 8, 16, 32, 64, 128, 256, 256};
     private static final int SEQUENTIAL_CALLS = 800;
     private static final long LEASE_SECONDS = 60;
@@ -54,17 +54,17 @@ public final class Workload implements AutoCloseable {
     private long failures;
 
     /// Creates a workload without connections.
-    public Workload(EventLoops loops) {
+    Workload(EventLoops loops) {
         this.loops = loops;
     }
 
     /// Adds a connection to a local member, with TLS unless `tls` is null.
-    public void connect(SocketAddress address, @Nullable SslContext tls) throws IOException, InterruptedException {
+    void connect(SocketAddress address, @Nullable SslContext tls) throws IOException, InterruptedException {
         connections.add(Connection.open(loops, address, tls));
     }
 
     /// Reads one key on each connection.
-    public void get() throws IOException, InterruptedException {
+    void get() throws IOException, InterruptedException {
         for (var connection : connections) {
             call(connection, KVGrpc.getRangeMethod(), Requests.get(randomNumber(), false));
         }
@@ -73,7 +73,7 @@ public final class Workload implements AutoCloseable {
     /// Runs one cycle.
     ///
     /// @throws IOException if a connection fails, or many calls do
-    public void cycle() throws IOException, InterruptedException {
+    void cycle() throws IOException, InterruptedException {
         cycleAround(lease -> {
             for (int size : BURSTS) {
                 burst(size, lease);
@@ -83,7 +83,7 @@ public final class Workload implements AutoCloseable {
 
     /// Runs a cycle whose requests are kube-apiserver's, one at a time. The code that runs once for a whole burst,
     /// such as a flush or a WAL write, then runs as often as under a light load.
-    public void sequentialCycle() throws IOException, InterruptedException {
+    void sequentialCycle() throws IOException, InterruptedException {
         cycleAround(lease -> {
             for (int i = 0; i < SEQUENTIAL_CALLS; i++) {
                 var connection = connections.get(i % connections.size());
@@ -231,7 +231,7 @@ public final class Workload implements AutoCloseable {
     }
 
     /// Returns the number of calls that have ended, or have begun to respond.
-    public long calls() {
+    long calls() {
         return calls;
     }
 

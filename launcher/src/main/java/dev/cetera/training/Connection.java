@@ -1,10 +1,10 @@
-package dev.cetera.warmup;
+package dev.cetera.training;
 
 import static io.netty.handler.codec.http2.Http2CodecUtil.writeFrameHeader;
 
 import com.google.protobuf.Message;
 import dev.cetera.net.EventLoops;
-import dev.cetera.warmup.FrameReader.Call;
+import dev.cetera.training.FrameReader.Call;
 import io.grpc.MethodDescriptor;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;

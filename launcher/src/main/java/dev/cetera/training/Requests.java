@@ -1,4 +1,4 @@
-package dev.cetera.warmup;
+package dev.cetera.training;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.Compare;
