@@ -13,7 +13,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /// Sends HTTP requests to the client ports of members, with a timeout and a response size limit. Thread-safe.
@@ -21,6 +20,9 @@ import java.util.concurrent.TimeoutException;
 /// `/health` must never be requested: older releases serve it by proposing a v2 entry, which crashes etcd 3.6.
 public final class MemberHttp implements AutoCloseable {
     private static final int MAX_BODY_BYTES = 4 << 20;
+
+    /// That of Go's default HTTP client, with which etcdctl reads metrics.
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
 
     private final boolean secure;
     private final Duration timeout;
@@ -53,9 +55,9 @@ public final class MemberHttp implements AutoCloseable {
         this(target, HttpClient.newBuilder(), timeout, MAX_BODY_BYTES);
     }
 
-    /// Returns a client that limits only the time to connect, to the target's dial timeout.
-    public static MemberHttp withDialTimeoutOnly(Target target) {
-        var builder = HttpClient.newBuilder().connectTimeout(target.dialTimeout());
+    /// Returns a client that limits only the time to connect.
+    public static MemberHttp withConnectTimeoutOnly(Target target) {
+        var builder = HttpClient.newBuilder().connectTimeout(CONNECT_TIMEOUT);
         return new MemberHttp(target, builder, Duration.ofNanos(Long.MAX_VALUE), Integer.MAX_VALUE);
     }
 
@@ -124,7 +126,7 @@ public final class MemberHttp implements AutoCloseable {
             return null;
         });
         try {
-            return result.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            return new Countdown(timeout).await(result);
         } catch (ExecutionException | TimeoutException _) {
             return Response.noResponse("fetch error: Get " + url + ": timed out");
         } finally {

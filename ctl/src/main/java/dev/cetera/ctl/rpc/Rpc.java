@@ -1,5 +1,6 @@
 package dev.cetera.ctl.rpc;
 
+import dev.cetera.client.DeadlineException;
 import dev.cetera.client.call.CallFailure;
 import dev.cetera.client.call.CallSettings;
 import dev.cetera.client.call.RetryPolicy;
@@ -15,13 +16,18 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The connections to a cluster. Calls block until their response arrives. Thread-safe.
+///
+/// Timeouts are [Countdown]s, whose end is not known in advance. A call therefore has no gRPC deadline, and is canceled
+/// when its time is up.
 public final class Rpc implements AutoCloseable {
 
     private final RawClient client;
@@ -50,7 +56,7 @@ public final class Rpc implements AutoCloseable {
         var rpc = new Rpc(new RawClient(settings(target, executor)), executor);
         try {
             if (target.login() != null) {
-                rpc.logIn(target.dialTimeout());
+                var _ = dial(rpc.client::authenticate, target.dialTimeout());
             }
             return rpc;
         } catch (RuntimeException e) {
@@ -76,20 +82,19 @@ public final class Rpc implements AutoCloseable {
                 (method, endpoint, code, nanos, attempts) -> {});
     }
 
-    private void logIn(Duration timeout) {
-        try {
-            var _ = client.authenticate().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (TimeoutException e) {
-            throw new RpcException(new CallFailure(
-                    io.grpc.Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded"),
-                    CallFailure.Origin.DEADLINE,
-                    false));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted", e);
-        } catch (ExecutionException e) {
-            var failure = RawClient.loginFailure(e);
-            throw failure != null ? new RpcException(failure) : new IllegalStateException(e.getCause());
+    /// Waits for a connection or a login. As in etcdctl, a timeout of zero is none.
+    static <A> A dial(Supplier<Future<? extends A>> attempt, Duration timeout) {
+        var countdown = timeout.isPositive() ? new Countdown(timeout) : null;
+        while (true) {
+            try {
+                return await(attempt.get(), countdown);
+            } catch (RpcException | DeadlineException e) {
+                // The client library limits each login, which must not shorten a longer timeout.
+                boolean timedOut = !(e instanceof RpcException failure) || failure.isDeadlineExceeded();
+                if (!timedOut || (countdown != null && !countdown.remaining().isPositive())) {
+                    throw e;
+                }
+            }
         }
     }
 
@@ -99,30 +104,56 @@ public final class Rpc implements AutoCloseable {
     /// @throws RpcException if the call fails
     public <Q, A> A call(
             MethodDescriptor<Q, A> method, Q request, RetryPolicy retryPolicy, @Nullable Duration timeout) {
-        return await(start(method, request, retryPolicy, new CallSettings(timeout, Map.of(), null)));
+        return send(method, request, retryPolicy, CallSettings.DEFAULTS, countdown(timeout));
+    }
+
+    /// Makes an idempotent call that shares its timeout with others.
+    ///
+    /// @throws RpcException if the call fails
+    public <Q, A> A callWithin(Countdown countdown, MethodDescriptor<Q, A> method, Q request) {
+        return send(method, request, RetryPolicy.ALWAYS, CallSettings.DEFAULTS, countdown);
     }
 
     /// Calls one endpoint.
     ///
     /// @throws RpcException if the call fails
     public <Q, A> A callAt(String endpoint, MethodDescriptor<Q, A> method, Q request, @Nullable Duration timeout) {
-        return await(start(method, request, RetryPolicy.ALWAYS, new CallSettings(timeout, Map.of(), endpoint)));
+        var settings = CallSettings.DEFAULTS.withEndpoint(endpoint);
+        return send(method, request, RetryPolicy.ALWAYS, settings, countdown(timeout));
     }
 
-    private <Q, A> CompletableFuture<A> start(
-            MethodDescriptor<Q, A> method, Q request, RetryPolicy retryPolicy, CallSettings settings) {
-        return client.call(method, request, retryPolicy, settings, RpcException::new);
+    private static @Nullable Countdown countdown(@Nullable Duration timeout) {
+        return timeout == null ? null : new Countdown(timeout);
     }
 
-    private static <A> A await(CompletableFuture<A> future) {
+    private <Q, A> A send(
+            MethodDescriptor<Q, A> method,
+            Q request,
+            RetryPolicy retryPolicy,
+            CallSettings settings,
+            @Nullable Countdown countdown) {
+        if (countdown != null && !countdown.remaining().isPositive()) {
+            throw RpcException.deadlineExceeded();
+        }
+        return await(client.call(method, request, retryPolicy, settings, RpcException::new), countdown);
+    }
+
+    private static <A> A await(Future<A> future, @Nullable Countdown countdown) {
         try {
-            return future.get();
+            return countdown == null ? future.get() : countdown.await(future);
+        } catch (TimeoutException e) {
+            future.cancel(true);
+            throw RpcException.deadlineExceeded();
         } catch (InterruptedException e) {
             future.cancel(true);
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted", e);
         } catch (ExecutionException e) {
-            throw e.getCause() instanceof RpcException failure ? failure : new IllegalStateException(e.getCause());
+            var loginFailure = RawClient.loginFailure(e);
+            if (loginFailure != null) {
+                throw new RpcException(loginFailure);
+            }
+            throw e.getCause() instanceof RuntimeException failure ? failure : new IllegalStateException(e.getCause());
         }
     }
 
@@ -132,7 +163,7 @@ public final class Rpc implements AutoCloseable {
     public <Q, A> List<A> collect(MethodDescriptor<Q, A> method, Q request, Duration timeout) {
         var responses = new ArrayList<A>();
         var result = new CompletableFuture<List<A>>();
-        var _ = client.open(method, new CallSettings(timeout, Map.of(), null), null, new StreamCall.Listener<>() {
+        var call = open(method, Map.of(), new StreamCall.Listener<>() {
             @Override
             public void onOpen(StreamCall<Q, A> stream, String endpoint) {
                 stream.send(request);
@@ -154,7 +185,12 @@ public final class Rpc implements AutoCloseable {
                 }
             }
         });
-        return await(result);
+        try {
+            return await(result, new Countdown(timeout));
+        } catch (RuntimeException e) {
+            call.cancel();
+            throw e;
+        }
     }
 
     /// Opens a stream, which is not reopened after a failure.

@@ -10,9 +10,24 @@ import io.grpc.Status;
 /// Signals a failed call. The message matches that of etcd's Go client.
 public final class RpcException extends RuntimeException {
     private static final long serialVersionUID = 1;
+    private static final String DEADLINE_EXCEEDED = "context deadline exceeded";
 
     RpcException(CallFailure failure) {
         super(goMessage(failure), null, false, false);
+    }
+
+    static RpcException deadlineExceeded() {
+        var status = Status.DEADLINE_EXCEEDED.withDescription(DEADLINE_EXCEEDED);
+        return new RpcException(new CallFailure(status, CallFailure.Origin.DEADLINE, true));
+    }
+
+    static RpcException canceled() {
+        var status = Status.CANCELLED.withDescription("context canceled");
+        return new RpcException(new CallFailure(status, CallFailure.Origin.CANCELED, true));
+    }
+
+    boolean isDeadlineExceeded() {
+        return DEADLINE_EXCEEDED.equals(getMessage());
     }
 
     /// Returns whether the member does not have the method.

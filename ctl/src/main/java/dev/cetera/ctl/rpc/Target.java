@@ -14,6 +14,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -73,19 +75,34 @@ public record Target(
 
     /// Returns a client for this target, authenticated if there are credentials.
     public Client client() {
-        return builder().connect();
+        return login == null ? builder().connect() : connect(builder(), dialTimeout);
     }
 
     /// Returns a connected client, or fails if connecting takes longer than `timeout`.
     public Client connectedClient(Duration timeout) {
-        return builder().dialTimeout(timeout).waitUntilConnected().connect();
+        return connect(builder().waitUntilConnected(), timeout);
+    }
+
+    /// Connects on another thread, so that this one can run a [Countdown]. An interrupted attempt closes its client.
+    private static Client connect(ClientBuilder builder, Duration timeout) {
+        try {
+            return Rpc.dial(() -> startDial(builder), timeout);
+        } catch (IllegalStateException e) {
+            throw e.getCause() instanceof InterruptedException ? RpcException.canceled() : e;
+        }
+    }
+
+    private static Future<Client> startDial(ClientBuilder builder) {
+        var attempt = new FutureTask<>(builder::connect);
+        Thread.ofPlatform().name("dial").daemon().start(attempt);
+        return attempt;
     }
 
     private ClientBuilder builder() {
         Preloader.preloadTransport();
         var builder = Client.builder()
                 .endpoints(endpoints)
-                .dialTimeout(dialTimeout)
+                .dialTimeout(Duration.ZERO)
                 .keepAlive(keepAliveTime, keepAliveTimeout)
                 .maxSendBytes(limits.sendBytes())
                 .maxReceiveBytes(limits.receiveBytes())

@@ -268,6 +268,8 @@ public final class Session implements AutoCloseable {
             var connection = factory.apply(destination);
             cleanups.add(connection::close);
             return connection;
+        } catch (RpcException e) {
+            throw new CommandException(ExitCode.BAD_CONNECTION, e.getMessage());
         } catch (EtcdException e) {
             throw new CommandException(ExitCode.BAD_CONNECTION, RpcException.goMessage(e));
         } catch (IllegalArgumentException e) {

@@ -1,5 +1,6 @@
 package dev.cetera.ctl.v2;
 
+import dev.cetera.ctl.rpc.Countdown;
 import dev.cetera.ctl.v2.V2Request.Kind;
 import dev.cetera.endpoint.Ipv6Zones;
 import dev.cetera.golang.GoStrconv;
@@ -18,7 +19,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -91,11 +91,11 @@ final class V2Client implements AutoCloseable {
     }
 
     V2Response send(V2Request request) throws IOException, InterruptedException {
-        long startNanos = System.nanoTime();
+        var total = new Countdown(options.totalTimeout());
         var errors = new ArrayList<IOException>();
         for (var endpoint : endpoints()) {
             try {
-                var response = exchange(endpoint, request, options.authorization(), startNanos);
+                var response = exchange(endpoint, request, options.authorization(), total);
                 if (response.status() < 500) {
                     return response;
                 }
@@ -118,7 +118,7 @@ final class V2Client implements AutoCloseable {
 
     /// Sends a request to one URL, without credentials, and returns any status.
     V2Response probe(String endpoint, V2Request request) throws IOException, InterruptedException {
-        return exchange(endpoint, request, "", System.nanoTime());
+        return exchange(endpoint, request, "", new Countdown(options.totalTimeout()));
     }
 
     private static IOException serverError(String endpoint, int status) {
@@ -132,21 +132,14 @@ final class V2Client implements AutoCloseable {
         return new IOException("client: etcd member " + endpoint + " " + problem);
     }
 
-    private V2Response exchange(String endpoint, V2Request request, String authorization, long startNanos)
+    private V2Response exchange(String endpoint, V2Request request, String authorization, Countdown total)
             throws IOException, InterruptedException {
         var builder = builder(endpoint, request);
         if (!authorization.isEmpty()) {
             builder.header("Authorization", authorization);
         }
-        long remainingNanos = request.kind() == Kind.WATCH
-                ? Long.MAX_VALUE
-                : options.totalTimeout().toNanos() - (System.nanoTime() - startNanos);
-        if (remainingNanos <= 0) {
-            throw new DeadlineException();
-        }
-        var pending = http.sendAsync(builder.build(), HttpResponse.BodyHandlers.ofString());
         try {
-            var response = pending.get(remainingNanos, TimeUnit.NANOSECONDS);
+            var response = sendWithin(total, builder, request);
             if (response.headers().firstValue(StartupResponse.HEADER).isPresent()) {
                 throw new ConnectException("client: etcd member " + endpoint + ": " + StartupResponse.REASON);
             }
@@ -156,9 +149,33 @@ final class V2Client implements AutoCloseable {
             throw new DeadlineException();
         } catch (ExecutionException e) {
             throw translate(endpoint, Objects.requireNonNullElse(e.getCause(), e));
-        } finally {
-            pending.cancel(true);
         }
+    }
+
+    /// Sends a request to one endpoint. The HTTP client's header timeout includes this process's start. If that took
+    /// most of it, a request that has had no effect is sent again, with the part that was not spent waiting.
+    private HttpResponse<String> sendWithin(Countdown total, HttpRequest.Builder builder, V2Request request)
+            throws ExecutionException, InterruptedException, TimeoutException {
+        boolean isWatch = request.kind() == Kind.WATCH;
+        var totalBefore = total.remaining();
+        while (isWatch || total.remaining().isPositive()) {
+            var pending = http.sendAsync(builder.build(), HttpResponse.BodyHandlers.ofString());
+            try {
+                return isWatch ? pending.get() : total.await(pending);
+            } catch (ExecutionException e) {
+                boolean isRepeatable = e.getCause() instanceof HttpConnectTimeoutException
+                        || (e.getCause() instanceof HttpTimeoutException && request.method().equals("GET"));
+                var waited = totalBefore.minus(total.remaining());
+                var unused = options.headerTimeout().minus(waited);
+                if (isWatch || !isRepeatable || unused.compareTo(waited) <= 0) {
+                    throw e;
+                }
+                builder.timeout(unused);
+            } finally {
+                pending.cancel(true);
+            }
+        }
+        throw new TimeoutException();
     }
 
     private HttpRequest.Builder builder(String endpoint, V2Request request) throws IOException {

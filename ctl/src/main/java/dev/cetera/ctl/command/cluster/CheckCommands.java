@@ -181,7 +181,7 @@ public final class CheckCommands {
             throws CommandException, IOException, InterruptedException {
         var metric = "process_resident_memory_bytes";
         var target = session.target();
-        try (var http = MemberHttp.withDialTimeoutOnly(target)) {
+        try (var http = MemberHttp.withConnectTimeoutOnly(target)) {
             var response = http.get(target.endpoints().getFirst(), "/metrics");
             var bytes = MemberMetrics.parse(response.body(), metric).value(metric);
             if (bytes.isEmpty()) {

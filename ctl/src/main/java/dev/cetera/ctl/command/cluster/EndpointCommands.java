@@ -7,12 +7,12 @@ import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.StatusRequest;
-import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.print.EndpointPrinter;
 import dev.cetera.ctl.print.EndpointPrinter.Health;
 import dev.cetera.ctl.print.Output;
+import dev.cetera.ctl.rpc.Countdown;
 import dev.cetera.ctl.rpc.Rpc;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.rpc.Target;
@@ -82,9 +82,10 @@ public final class EndpointCommands {
         long startNanos = System.nanoTime();
         try (var rpc = Rpc.connect(target)) {
             startNanos = System.nanoTime();
-            readHealthKey(rpc, timeout);
+            var countdown = new Countdown(timeout);
+            readHealthKey(rpc, countdown);
             var latency = Duration.ofNanos(System.nanoTime() - startNanos);
-            return new Health(endpoint, latency, checkAlarms ? describeAlarms(rpc, timeout.minus(latency)) : "");
+            return new Health(endpoint, latency, checkAlarms ? describeAlarms(rpc, countdown) : "");
         } catch (RpcException | IllegalArgumentException e) {
             return new Health(
                     endpoint, Duration.ofNanos(System.nanoTime() - startNanos), String.valueOf(e.getMessage()));
@@ -92,10 +93,10 @@ public final class EndpointCommands {
     }
 
     /// Reads an arbitrary key. Permission denied counts as success.
-    private static void readHealthKey(Rpc rpc, Duration timeout) {
+    private static void readHealthKey(Rpc rpc, Countdown countdown) {
         var request = RangeRequest.newBuilder().setKey(Session.bytes("health")).build();
         try {
-            var _ = rpc.call(KVGrpc.getRangeMethod(), request, RetryPolicy.ALWAYS, timeout);
+            var _ = rpc.callWithin(countdown, KVGrpc.getRangeMethod(), request);
         } catch (RpcException e) {
             if (!Refusal.PERMISSION_DENIED.text().equals(e.getMessage())) {
                 throw e;
@@ -104,14 +105,9 @@ public final class EndpointCommands {
     }
 
     /// Returns the error text for the active alarms; empty if there are none.
-    private static String describeAlarms(Rpc rpc, Duration timeout) {
+    private static String describeAlarms(Rpc rpc, Countdown countdown) {
         try {
-            var activeAlarms = rpc.call(
-                            MaintenanceGrpc.getAlarmMethod(),
-                            AlarmRequest.getDefaultInstance(),
-                            RetryPolicy.ALWAYS,
-                            timeout)
-                    .getAlarmsList();
+            var activeAlarms = rpc.callWithin(countdown, MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance()).getAlarmsList();
             return activeAlarms.isEmpty()
                     ? ""
                     : activeAlarms.stream()

@@ -15,17 +15,23 @@ import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.print.Format;
 import dev.cetera.ctl.print.HexIds;
 import dev.cetera.ctl.print.LeasePrinter;
+import dev.cetera.ctl.rpc.Countdown;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.ProtoMessages;
 import dev.cetera.ctl.session.Session;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeoutException;
 
 /// The `lease` commands.
 public final class LeaseCommands {
+    private static final Duration FIRST_RESPONSE_TIMEOUT = Duration.ofSeconds(5);
+
     public static final Command<Session> LEASE = Command.group(
             "lease <subcommand>",
             "Manages leases",
@@ -110,6 +116,30 @@ public final class LeaseCommands {
             }
             return;
         }
+        if (awaitFirstResponse(session, leases, id)) {
+            printRenewals(session, leases, id);
+        }
+        if (session.format() == Format.SIMPLE) {
+            session.println("lease " + HexIds.lease(id) + " expired or revoked.");
+        }
+    }
+
+    /// Returns whether a member responds to a renewal in time. The client library's limit for the first renewal would
+    /// include this process's start. etcdctl's limit is one second more than the dial timeout.
+    private static boolean awaitFirstResponse(Session session, Lease leases, long id) throws InterruptedException {
+        var limit = session.flags().duration("dial-timeout").plusSeconds(1);
+        var countdown = new Countdown(limit.compareTo(FIRST_RESPONSE_TIMEOUT) > 0 ? limit : FIRST_RESPONSE_TIMEOUT);
+        try {
+            var _ = countdown.await(leases.async().keepAliveOnce(id));
+            return true;
+        } catch (ExecutionException _) {
+            return true; // the renewals that follow decide whether the lease is lost
+        } catch (TimeoutException _) {
+            return false;
+        }
+    }
+
+    private static void printRenewals(Session session, Lease leases, long id) throws CommandException, InterruptedException {
         var events = new LinkedBlockingQueue<KeepAliveEvent>();
         var keepAlive = leases.keepAlive(id, new LeaseListener() {
             @Override
@@ -128,9 +158,6 @@ public final class LeaseCommands {
         session.onClose(keepAlive::close);
         while (events.take().run() == LoopAction.CONTINUE) {
             // each iteration prints one renewal
-        }
-        if (session.format() == Format.SIMPLE) {
-            session.println("lease " + HexIds.lease(id) + " expired or revoked.");
         }
     }
 
