@@ -73,6 +73,9 @@
     <snakeyaml.version>3.2</snakeyaml.version>
     <picocli.version>4.7.7</picocli.version>
     <bouncycastle.version>1.87</bouncycastle.version>
+    <accp.version>2.5.0</accp.version>
+    <!-- On a platform without a jar of its own, this one does not load, and the JDK's providers are used. -->
+    <accp.classifier>linux-x86_64</accp.classifier>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jspecify.version>1.0.1</jspecify.version>
     <errorprone.version>2.52.0</errorprone.version>
@@ -138,6 +141,12 @@
         <groupId>org.bouncycastle</groupId>
         <artifactId>bcpkix-jdk18on</artifactId>
         <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.cryptools</groupId>
+        <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+        <version>${accp.version}</version>
+        <classifier>${accp.classifier}</classifier>
       </dependency>
       <dependency>
         <groupId>org.snakeyaml</groupId>
@@ -266,6 +275,61 @@
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-antrun-plugin</artifactId>
+          <version>3.1.0</version>
+          <executions>
+            <execution>
+              <!-- For the modules that bin/ starts. Removes ACCP's signature, because the AOT cache omits signed jars.
+                   Moves its library out of the jar, so that loading it needs no writable and executable directory.
+                   Keeps one HMAC test vector for each hash: ACCP checks them at each start, and all of them took a sixth
+                   of a command's CPU time. The unit tests use the published jar. -->
+              <id>unpack-accp</id>
+              <phase>package</phase>
+              <goals>
+                <goal>run</goal>
+              </goals>
+              <configuration>
+                <target>
+                  <property name="accp.name" value="AmazonCorrettoCryptoProvider-${accp.version}-${accp.classifier}.jar"/>
+                  <pathconvert property="accp.jar">
+                    <restrict>
+                      <path refid="maven.runtime.classpath"/>
+                      <name name="${accp.name}"/>
+                    </restrict>
+                  </pathconvert>
+                  <copy todir="${project.build.directory}/accp-${accp.version}" preservelastmodified="true">
+                    <zipfileset src="${accp.jar}" includes="**/hmac.txt"/>
+                    <filterchain>
+                      <linecontains>
+                        <!-- The key of test case 2 in RFC 2202 and RFC 4231. -->
+                        <contains value="4a656665"/>
+                      </linecontains>
+                    </filterchain>
+                  </copy>
+                  <fail message="ACCP's HMAC test vectors have changed">
+                    <condition>
+                      <length length="0">
+                        <fileset dir="${project.build.directory}/accp-${accp.version}"/>
+                      </length>
+                    </condition>
+                  </fail>
+                  <zip destfile="${project.build.directory}/${accp.name}" compress="false">
+                    <zipfileset src="${accp.jar}" excludes="META-INF/**,**/*.so,**/hmac.txt"/>
+                    <fileset dir="${project.build.directory}/accp-${accp.version}"/>
+                  </zip>
+                  <copy file="${project.build.directory}/${accp.name}" todir="${project.build.directory}/lib" overwrite="true"
+                        preservelastmodified="true"/>
+                  <unzip src="${accp.jar}" dest="${project.build.directory}/lib/native" overwrite="false">
+                    <patternset includes="**/*.so"/>
+                    <flattenmapper/>
+                  </unzip>
+                </target>
+              </configuration>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
@@ -381,6 +445,17 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <id>arm64</id>
+      <activation>
+        <os>
+          <arch>aarch64</arch>
+        </os>
+      </activation>
+      <properties>
+        <accp.classifier>linux-aarch_64</accp.classifier>
+      </properties>
     </profile>
     <profile>
       <id>format</id>

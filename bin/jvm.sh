@@ -50,6 +50,11 @@ tune() {
   if is_tried_jdk; then jvm+=("$@"); fi
 }
 
+# Adds to `jvm` the directory into which the build has unpacked the native libraries of module $1.
+add_library_path() {
+  jvm+=("-Djava.library.path=$root/$1/target/lib/native")
+}
+
 # Sets `jvm`, the default options of program $1.
 jvm_options() {
   jvm=(
@@ -59,7 +64,10 @@ jvm_options() {
     --enable-native-access=ALL-UNNAMED
     # Netty and protobuf use Unsafe where it is the faster way; the JVM would warn about it at every start.
     --sun-misc-unsafe-memory-access=allow
+    # ACCP would unpack its library into the temporary directory.
+    -Dcom.amazon.corretto.crypto.provider.useExternalLib=true
   )
+  add_library_path "$1"
   # Keeps machine code out of the AOT cache. It is generated for the CPU of the training run, and can crash on another model.
   tune -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:-AOTStubCaching
   case $1 in

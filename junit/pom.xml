@@ -95,6 +95,11 @@
                 </resource>
                 <resource>
                   <directory>../launcher/target/lib</directory>
+                  <!-- This jar is for all platforms, and the native security provider for one. -->
+                  <excludes>
+                    <exclude>AmazonCorrettoCryptoProvider-*</exclude>
+                    <exclude>native/**</exclude>
+                  </excludes>
                 </resource>
               </resources>
             </configuration>

@@ -35,6 +35,14 @@
       <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
+    <!-- Optional, because its jar is for the platform of the build. -->
+    <dependency>
+      <groupId>software.amazon.cryptools</groupId>
+      <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+      <classifier>${accp.classifier}</classifier>
+      <scope>runtime</scope>
+      <optional>true</optional>
+    </dependency>
   </dependencies>
   <build>
     <plugins>
@@ -48,7 +56,6 @@
              as it does not use that provider's multi-release classes or the tables of post-quantum algorithms. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
-        <version>3.1.0</version>
         <executions>
           <execution>
             <phase>package</phase>

@@ -21,6 +21,7 @@ assemble_tree() {
   add_jars launcher
   add_jars ctl
   add_backup_libraries
+  cp "$built/launcher/target/lib/native/"* "$work/native"
   step "linking the runtime"
   link_runtime
   for program in "$tree"/bin/*; do ln -s java "$tree/runtime/bin/${program##*/}"; done

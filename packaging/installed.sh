@@ -7,6 +7,11 @@ is_tried_jdk() {
   true
 }
 
+# The native libraries are beside the runtime's own.
+add_library_path() {
+  true
+}
+
 # Sets `class_path` of module $1.
 class_path() {
   local jar

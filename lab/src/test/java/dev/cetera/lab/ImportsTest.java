@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class ImportsTest {
     /// Every package of the main sources. A package may import only those that come before it.
     private static final List<String> ORDER = List.of("""
-            testkit api x509 endpoint prometheus golang version ca raft
+            testkit api x509 endpoint prometheus golang version ca crypto raft
             disk bolt raftpb wal snap
             heap scan schema index mvcc watch lease auth entry v2 cluster recovery apply
             client.call client.transport client.raw

@@ -169,6 +169,7 @@ public final class Main {
         }
         logBanner(config, release);
         notes.stream().filter(note -> note.phase() == Phase.AFTER_BANNER).forEach(Main::log);
+        CryptoSetup.forMember(config);
         try {
             if (V2ProxyStep.isProxy(config)) {
                 return serveProxy(config, systemd);

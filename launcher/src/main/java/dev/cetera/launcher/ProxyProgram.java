@@ -36,6 +36,9 @@ final class ProxyProgram {
     static int run(Outcome.Proxy command, Logs logs, SystemdNotifier systemd) {
         boolean isGrpc = command.command() == ProxyCommand.GRPC_PROXY;
         logs.setLevel(isGrpc && command.settings().get(ProxySetting.DEBUG) ? LogLevel.DEBUG : LogLevel.INFO);
+        if (isGrpc) {
+            CryptoSetup.forGrpcProxy(command.settings());
+        }
         try {
             return run(
                     (eventLoops, onFatalError) -> isGrpc

@@ -1,6 +1,7 @@
 package dev.cetera.training;
 
 import dev.cetera.config.Config;
+import dev.cetera.crypto.NativeCrypto;
 import dev.cetera.net.EventLoops;
 import dev.cetera.tls.AllowedNames;
 import dev.cetera.tls.ClientTls;
@@ -57,6 +58,7 @@ final class TrainingLoad {
     /// @param args the certificate directory, the addresses of a single member without and with mutual TLS,
     ///     and those of a cluster's members with mutual TLS
     static void main(String[] args) throws InterruptedException, ExecutionException {
+        var _ = NativeCrypto.install();
         var singleMember = List.of(Endpoint.of(args[1], false), Endpoint.of(args[2], true));
         var cluster = List.of(args).subList(3, args.length).stream()
                 .map(address -> Endpoint.of(address, true))

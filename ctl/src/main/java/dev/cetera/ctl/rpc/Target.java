@@ -6,6 +6,7 @@ import dev.cetera.client.ClientBuilder;
 import dev.cetera.client.ClientConfig;
 import dev.cetera.client.Tls;
 import dev.cetera.client.call.TransportConfig;
+import dev.cetera.crypto.NativeCrypto;
 import dev.cetera.endpoint.EndpointAddress;
 import dev.cetera.endpoint.TlsContexts;
 import dev.cetera.golang.GoCaBundles;
@@ -126,7 +127,8 @@ public record Target(
         if (!useTls) {
             return null;
         }
-        Preloader.preloadTls();
+        // A failure only makes the handshake slower, and scripts compare a command's output with etcdctl's.
+        var _ = NativeCrypto.install();
         return encryption.context();
     }
 
