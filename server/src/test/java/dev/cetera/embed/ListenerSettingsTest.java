@@ -16,6 +16,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+import dev.cetera.tls.WithEachCryptoProvider;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The effect of the listener flags on a running member.
+@WithEachCryptoProvider
 final class ListenerSettingsTest {
     private static final RangeRequest GET =
             RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();

@@ -15,6 +15,7 @@ import dev.cetera.tls.TestCa.SignedCertificate;
 import dev.cetera.tls.TlsPolicy;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.embedded.EmbeddedChannel;
+import dev.cetera.tls.WithEachCryptoProvider;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// The effect of the TLS flags on handshakes, without sockets.
+@WithEachCryptoProvider
 final class TlsSettingsTest {
     private static final String LOOPBACK_SAN = "IP:127.0.0.1";
     private static final EventLoops EVENT_LOOPS = EventLoops.create();

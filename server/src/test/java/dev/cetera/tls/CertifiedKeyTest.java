@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests certificates and keys in all formats that Go accepts.
+@WithEachCryptoProvider
 class CertifiedKeyTest {
     @TempDir
     Path directory;

@@ -51,6 +51,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Runs handshakes between a client and a server engine, without a socket.
+@WithEachCryptoProvider
 class HandshakeTest {
     private static final SocketAddress LOOPBACK = new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
     private static final String ADDRESS = "IP:127.0.0.1";

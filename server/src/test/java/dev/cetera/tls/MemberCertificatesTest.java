@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@WithEachCryptoProvider
 class MemberCertificatesTest {
     private static final Duration LIFETIME = Duration.ofHours(24);
 

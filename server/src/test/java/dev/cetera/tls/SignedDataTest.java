@@ -9,6 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@WithEachCryptoProvider
 class SignedDataTest {
     private static final byte[] DATA = {1, 2, 3};
 

@@ -152,7 +152,11 @@ public final class TestCa {
 
     /// Issues a certificate, and writes it and its key to files with this base name.
     public SignedCertificate sign(String file, CertificateSpec spec, Extension... extensions) {
-        var pair = generateKeyPair();
+        return sign(file, spec, generateKeyPair(), extensions);
+    }
+
+    /// As [#sign(String, CertificateSpec, Extension...)], for a given key.
+    public SignedCertificate sign(String file, CertificateSpec spec, KeyPair pair, Extension... extensions) {
         try {
             var names = new ArrayList<GeneralName>();
             for (var san : spec.names()) {

@@ -12,6 +12,7 @@ import com.nimbusds.jose.crypto.RSASSASigner;
 import com.nimbusds.jose.crypto.RSASSAVerifier;
 import dev.cetera.testkit.Seeds;
 import dev.cetera.token.TokenProvider.Claim;
+import dev.cetera.tls.WithEachCryptoProvider;
 import java.nio.charset.StandardCharsets;
 import java.security.PrivateKey;
 import java.security.interfaces.RSAPublicKey;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@WithEachCryptoProvider
 class JwtTokenProviderTest {
     private final PrivateKey key;
     private final RSAPublicKey publicKey;

@@ -2,12 +2,14 @@ package dev.cetera.token;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cetera.tls.WithEachCryptoProvider;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@WithEachCryptoProvider
 class KeyFilesTest {
     @Test
     void invalidBase64IsReportedWithTheFile(@TempDir Path directory) throws IOException {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.nimbusds.jwt.SignedJWT;
 import dev.cetera.token.TokenProvider.Claim;
+import dev.cetera.tls.WithEachCryptoProvider;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@WithEachCryptoProvider
 class TokenOptionsTest {
     static String file(String name) throws URISyntaxException {
         var resource = requireNonNull(TokenOptionsTest.class.getResource("/token/" + name), name);

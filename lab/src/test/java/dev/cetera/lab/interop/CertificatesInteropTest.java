@@ -9,6 +9,7 @@ import dev.cetera.testkit.Seeds;
 import dev.cetera.testkit.TestScope;
 import dev.cetera.x509.CertificateVerifier;
 import dev.cetera.x509.VerificationException;
+import dev.cetera.tls.WithEachCryptoProvider;
 import java.nio.file.Files;
 import java.security.cert.CertificateEncodingException;
 import java.security.cert.X509Certificate;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// Generated chains get the same verdict from [CertificateVerifier] as from Go's `crypto/x509`. `-Dcetera.chains=N`
 /// sets their number. After a failure, line N + 1 of `chains.json` in the evidence has the certificates of seed N.
 @Tag("interop")
+@WithEachCryptoProvider
 class CertificatesInteropTest {
     private static final int CHAINS = Integer.getInteger("cetera.chains", 700);
     private static final String OK = "ok";

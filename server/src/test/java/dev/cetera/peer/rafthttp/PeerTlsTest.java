@@ -27,6 +27,7 @@ import dev.cetera.tls.TlsPolicy;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import dev.cetera.tls.WithEachCryptoProvider;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,6 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests peer connections over TLS.
+@WithEachCryptoProvider
 class PeerTlsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final ServerTls.Rules RULES = new ServerTls.Rules(AllowedNames.ANY, PeerAddress.MUST_BE_NAMED);

@@ -118,7 +118,8 @@ class ArchiveInteropTest {
     @Test
     void bundledRuntimeHasTheModulesForTlsPprofAndDns() throws Exception {
         new TestCa(SCOPE.directory(), "ca").sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
-        sandbox.run("install -o nobody /shared/{ca.pem,member.pem,member.key} /srv/work; mkdir -m 777 /srv/work/tmp");
+        sandbox.run("install -o nobody /shared/{ca.pem,member.pem,member.key} /srv/work");
+        sandbox.run("mkdir /srv/work/tmp; mount -t tmpfs -o noexec tmp /srv/work/tmp");
         var member = sandbox.start(AS_NOBODY, """
                 CETERA_JAVA_OPTS=-Djava.io.tmpdir=tmp exec cetera --data-dir tls --enable-pprof \
                   --cert-file member.pem --key-file member.key --listen-metrics-urls http://127.0.0.1:2381 \
@@ -129,6 +130,8 @@ class ArchiveInteropTest {
         sandbox.awaitHealthy(member, "http://127.0.0.1:2381/health");
         var put = "ceteractl --endpoints https://127.0.0.1:2379 --dial-timeout 30s --command-timeout 30s put key value";
         assertThat(asNobody("SSL_CERT_FILE=ca.pem " + put)).isEqualTo("OK");
+        assertThat(Files.readString(Path.of("/proc/" + member.server().pid() + "/maps")))
+                .contains("runtime/lib/libamazonCorrettoCryptoProvider.so");
         var pprof = "curl -fsS --cacert ca.pem https://127.0.0.1:2379/debug/pprof/";
         assertThat(asNobody(pprof + "profile?seconds=1 -o cpu.jfr; head -c 3 cpu.jfr"))
                 .isEqualTo("FLR");
@@ -158,6 +161,7 @@ class ArchiveInteropTest {
                         HOME))
                 .contains(
                         "com.google.protobuf:protobuf-java:",
+                        "software.amazon.cryptools:AmazonCorrettoCryptoProvider:",
                         "BSD-3-Clause.txt",
                         "ASSEMBLY_EXCEPTION",
                         "_etcdutl",
