@@ -20,7 +20,6 @@ final class Routes {
     private static final String ALPHA = "/v3alpha/";
     private static final String V3 = "/v3/";
 
-    private static final Map<String, Route<?>> ALL = new Table().all();
 
     private Routes() {}
 
@@ -39,20 +38,23 @@ final class Routes {
     }
 
     static @Nullable Route<?> lookup(String path) {
-        return ALL.get(path.startsWith(ALPHA) ? BETA + path.substring(ALPHA.length()) : path);
+        return Table.ALL.get(path.startsWith(ALPHA) ? BETA + path.substring(ALPHA.length()) : path);
     }
 
     /// Returns the route of a path at a release that treats the older prefixes as aliases of `/v3`.
     static @Nullable Route<?> lookup(String path, Dialect dialect) {
-        var route = ALL.get(V3 + path.substring(path.indexOf('/', 1) + 1));
+        var route = Table.ALL.get(V3 + path.substring(path.indexOf('/', 1) + 1));
         return route == null ? null : route.withDialect(dialect);
     }
 
     static Map<String, Route<?>> all() {
-        return ALL;
+        return Table.ALL;
     }
 
+    /// Built at the first gateway request, and not for a probe, because it reflects on every message type.
     private static final class Table {
+        static final Map<String, Route<?>> ALL = new Table().all();
+
         private final Map<String, Route<?>> routes = new HashMap<>();
 
         Map<String, Route<?>> all() {
