@@ -91,7 +91,7 @@ jvm_options() {
         # It runs for a moment: threads that collect garbage, and the slower of the two compilers, cost more than they bring.
         -XX:+UseSerialGC -XX:TieredStopAtLevel=1
         # As above; here Netty is the one within grpc-netty-shaded.
-        -Dio.grpc.netty.shaded.io.netty.jfr.enabled=false
+        -Dio.grpc.netty.shaded.io.netty.jfr.enabled=false -Dio.grpc.netty.shaded.io.netty.leakDetection.level=disabled
         # Standard output is for data. JAVA_TOOL_OPTIONS may be meant for another release of Java.
         -XX:+DisplayVMOutputToStderr -XX:+IgnoreUnrecognizedVMOptions
         # The default reserves 1 GiB of address space, which `ulimit -v` may not allow.
@@ -99,6 +99,8 @@ jvm_options() {
       )
       # Reflection would generate classes for calls that are made once.
       tune -Djdk.reflect.useNativeAccessorOnly=true
+      # Its caches have no profiles, and a thread would look for those of each class.
+      tune -XX:-AOTReplayTraining
       # Most methods that reach the default thresholds are not called again before the command ends.
       tune -XX:Tier3InvocationThreshold=2000 -XX:Tier3MinInvocationThreshold=1000 -XX:Tier3CompileThreshold=6000 \
         -XX:Tier3BackEdgeThreshold=5000

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The parsed address of an endpoint. Immutable.
 ///
@@ -13,6 +14,21 @@ import java.util.stream.Stream;
 /// @param port the TCP port, or -1 for a Unix socket
 public record EndpointAddress(String text, boolean secure, String host, int port) {
     private static final int DEFAULT_PORT = 2379;
+
+    // The generated methods would be linked at the start of each command, which takes a new JVM about 15 ms.
+    @Override
+    public boolean equals(@Nullable Object object) {
+        return object instanceof EndpointAddress other
+                && text.equals(other.text)
+                && secure == other.secure
+                && host.equals(other.host)
+                && port == other.port;
+    }
+
+    @Override
+    public int hashCode() {
+        return text.hashCode();
+    }
 
     /// Splits the elements that are comma-separated lists, and drops blanks around the commas and empty parts. A comma
     /// in the path of a Unix socket stays, unless a scheme follows it.

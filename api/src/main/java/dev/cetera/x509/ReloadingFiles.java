@@ -7,6 +7,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
@@ -38,7 +39,21 @@ public final class ReloadingFiles<T> {
     /// Detects a change without reading the file: replacing it changes the file key, and writing to it changes
     /// the modification time or the size.
     private record Fingerprint(
-            FileTime modified, long size, @Nullable Object key) {}
+            FileTime modified, long size, @Nullable Object key) {
+        // The generated methods would be linked in the first handshake, which takes a new JVM about 15 ms.
+        @Override
+        public boolean equals(@Nullable Object object) {
+            return object instanceof Fingerprint other
+                    && modified.equals(other.modified)
+                    && size == other.size
+                    && Objects.equals(key, other.key);
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(modified, size, key);
+        }
+    }
 
     private final List<Path> files;
     private final Loader<T, ?> loader;

@@ -1,5 +1,6 @@
 package dev.cetera.version;
 
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -9,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Versions can be ordered only inside this package. Other code uses [Feature] and [VersionPolicy].
 public record Version(int major, int minor, int patch) {
-    static final Comparator<Version> ORDER = Comparator.comparingInt(Version::major)
-            .thenComparingInt(Version::minor)
-            .thenComparingInt(Version::patch);
+    /// Every program uses this at its start, and the AOT cache omits the lambdas of `Comparator`'s factories.
+    static final Comparator<Version> ORDER =
+            (a, b) -> Arrays.compare(new int[] {a.major, a.minor, a.patch}, new int[] {b.major, b.minor, b.patch});
 
     private static final Pattern PATTERN = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})\\.(\\d{1,9})(?:[-+].*)?");
 

@@ -18,6 +18,7 @@ final class StructuredFormat {
     /// The only logger whose name etcd includes in its output.
     private static final String RAFT = "raft";
     private static final List<String> LOGGING_CLASSES = List.of(Log.class.getName(), LineWriter.class.getName());
+    private static final List<String> JDK_PACKAGES = List.of("java.", "jdk.", "sun.");
 
     private final DateTimeFormatter timeFormat;
 
@@ -71,7 +72,7 @@ final class StructuredFormat {
     private static List<StackTraceElement> frames(Throwable origin) {
         return List.of(origin.getStackTrace()).stream()
                 .dropWhile(frame -> LOGGING_CLASSES.contains(frame.getClassName())
-                        || frame.getClassName().matches("(java|jdk|sun)\\..*"))
+                        || JDK_PACKAGES.stream().anyMatch(frame.getClassName()::startsWith))
                 .toList();
     }
 

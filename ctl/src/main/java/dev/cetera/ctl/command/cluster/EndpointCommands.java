@@ -61,7 +61,8 @@ public final class EndpointCommands {
         var results = new ConcurrentLinkedQueue<Health>();
         var threads = new ArrayList<Thread>();
         for (var endpoint : session.selectedEndpoints()) {
-            threads.add(Thread.ofVirtual()
+            threads.add(Thread.ofPlatform()
+                    .daemon()
                     .name("health")
                     .start(() -> results.add(
                             health(endpoint, target.withEndpoints(List.of(endpoint)), timeout, checkAlarms))));
@@ -107,7 +108,9 @@ public final class EndpointCommands {
     /// Returns the error text for the active alarms; empty if there are none.
     private static String describeAlarms(Rpc rpc, Countdown countdown) {
         try {
-            var activeAlarms = rpc.callWithin(countdown, MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance()).getAlarmsList();
+            var activeAlarms = rpc.callWithin(
+                            countdown, MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance())
+                    .getAlarmsList();
             return activeAlarms.isEmpty()
                     ? ""
                     : activeAlarms.stream()
