@@ -89,10 +89,15 @@ public final class Main {
         return new PrintStream(new StandardStream(descriptor).output(), true, StandardCharsets.UTF_8);
     }
 
-    static void main(String[] args) {
+    /// Makes the settings that apply to the whole JVM.
+    static void prepareProcess() {
         System.setOut(stream(FileDescriptor.out));
         System.setErr(stream(FileDescriptor.err));
         ServerNames.acceptAny();
+    }
+
+    static void main(String[] args) {
+        prepareProcess();
         int code;
         try {
             code = new Main().run(List.of(args), System.getenv());

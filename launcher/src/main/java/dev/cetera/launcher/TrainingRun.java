@@ -1,5 +1,6 @@
 package dev.cetera.launcher;
 
+import dev.cetera.crypto.NativeCrypto;
 import dev.cetera.embed.Cetera;
 import dev.cetera.embed.MemberBuilder;
 import dev.cetera.tls.ServerNames;
@@ -13,6 +14,7 @@ import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +35,9 @@ final class TrainingRun {
     private static final int EXIT_FAILED = 1;
     private static final int CLUSTER_SIZE = 3;
 
+    /// Longer than the default, because a thread of the training waits for each compilation.
+    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(4);
+
     private final int port;
 
     private TrainingRun(int port) {
@@ -41,8 +46,11 @@ final class TrainingRun {
 
     static void main(String[] args) throws Exception {
         haltOnFailure();
-        ServerNames.acceptAny();
+        Main.prepareProcess();
         var directory = Path.of(args[0]);
+        boolean withCluster = List.of(args).contains("cluster");
+        // Before the first key is generated, or the JDK's arithmetic would get profiles in the cache.
+        var _ = NativeCrypto.install();
         TrainingCertificates.generate(directory);
         var ports = freePorts(3);
         var clientUrls = url("http", ports.get(0)) + "," + url("https", ports.get(1));
@@ -55,6 +63,8 @@ final class TrainingRun {
                 "--key-file=" + TrainingCertificates.RSA.key(directory),
                 "--trusted-ca-file=" + TrainingCertificates.caFile(directory),
                 "--client-cert-auth",
+                // The commands' training needs the v2 API, and the server's the log format of the packages.
+                "--initial-cluster-release=" + (withCluster ? "latest" : "3.3"),
                 "--listen-peer-urls=" + peerUrl,
                 "--initial-advertise-peer-urls=" + peerUrl,
                 "--initial-cluster=default=" + peerUrl);
@@ -66,7 +76,7 @@ final class TrainingRun {
         trainingRun.awaitServing();
         trainingRun.sendWorkload();
         var servingPorts = new ArrayList<>(ports.subList(0, 2));
-        if (List.of(args).contains("cluster")) {
+        if (withCluster) {
             servingPorts.addAll(startCluster(directory));
         }
         System.out.println(
@@ -120,23 +130,29 @@ final class TrainingRun {
         var caFile = TrainingCertificates.caFile(directory);
         var certificate = TrainingCertificates.EC.certificate(directory);
         var key = TrainingCertificates.EC.key(directory);
+        var builders = new ArrayList<MemberBuilder>();
         var members = new ArrayList<Cetera>();
         for (int peerPort : peerPorts) {
             var builder = Cetera.builder()
                     .name("m" + peerPort)
                     .dataDir(directory.resolve("m" + peerPort))
                     .release(MemberBuilder.Release.LATEST)
+                    .electionTimeout(ELECTION_TIMEOUT)
                     .clientUrls(url("https", clientPorts.get(members.size())))
                     .clientTls(certificate, key)
                     .requireClientCertificates(caFile)
                     .peerUrls(url("https", peerPort))
                     .peerTls(certificate, key, caFile);
             peerPorts.forEach(port -> builder.initialMember("m" + port, url("https", port)));
+            builders.add(builder);
             members.add(builder.start(TrainingRun::halt));
         }
         for (var member : members) {
             member.awaitServing(TIMEOUT_MILLIS);
         }
+        // Most starts are restarts, which read the data directory and run other code than a bootstrap.
+        members.getLast().close();
+        builders.getLast().start(TrainingRun::halt).awaitServing(TIMEOUT_MILLIS);
         return clientPorts;
     }
 
@@ -169,7 +185,7 @@ final class TrainingRun {
     }
 
     private String post(String method, String json) throws IOException {
-        return send("POST /v3beta/" + method + " HTTP/1.1", json);
+        return send("POST /v3/" + method + " HTTP/1.1", json);
     }
 
     private static void expect(String expected, String response) throws IOException {

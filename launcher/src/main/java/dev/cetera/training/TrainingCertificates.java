@@ -12,7 +12,9 @@ import java.time.Instant;
 import java.util.Date;
 import java.util.Locale;
 import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
 import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
@@ -33,6 +35,7 @@ public enum TrainingCertificates {
     EC(256, "SHA256withECDSA");
 
     private static final Duration VALIDITY = Duration.ofDays(1);
+    private static final byte[] KEY_ID = {1};
 
     private final int keyBits;
     private final String signatureAlgorithm;
@@ -85,6 +88,8 @@ public enum TrainingCertificates {
         };
         return sign(
                 builder(new X500Name("CN=training"), keys)
+                        .addExtension(Extension.subjectKeyIdentifier, false, new SubjectKeyIdentifier(KEY_ID))
+                        .addExtension(Extension.authorityKeyIdentifier, false, new AuthorityKeyIdentifier(KEY_ID))
                         .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
                         .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes))
                         .addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names)),
