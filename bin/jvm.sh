@@ -266,16 +266,28 @@ may_use_cache() {
 }
 
 # Adds the cache of module $1 to `jvm` if there is one that fits, and makes it first if that has not been tried.
-# A program starts without one just as well, only later.
+# A program starts without one just as well, only later. $2...: the program's arguments.
 use_cache() {
-  local cache=$root/$1/target/cetera-$1.aot
+  local cache
+  select_cache "$@"
   is_tried_jdk && may_use_cache || return 0
   cache_for
   if ! rehearsed "$1"; then
     [ "${CETERA_BUILD:-}" != never ] && may_build "$1" || return 0
     alone rehearse_unless_done "$1"
   fi
-  add_cache "$1" "$cache"
+  add_cache "$1" "$root/$1/target/cetera-$cache.aot"
+}
+
+# Sets `cache`, the name of the cache for module $1 with the arguments $2... A start loads every class of its cache, so the
+# frequent commands of ctl.TrainingRun have a small one. A wrong choice only costs time.
+select_cache() {
+  cache=$1
+  [ "$1" = ctl ] && [ "${ETCDCTL_API:-3}" = 3 ] && [ -z "${ETCDCTL_WRITE_OUT:-}" ] || return 0
+  case " $* " in
+    *' -w'* | *' --write-out'* | *' --help '* | *' lock '* | *' watch '*) ;;
+    *' endpoint '* | *' get '* | *' put '* | *' del '* | *' member list '* | *' version '*) cache=ctl-small ;;
+  esac
 }
 
 # Adds the cache $2 of module $1 to `jvm`, if it exists.
@@ -307,7 +319,7 @@ rehearse_unless_done() {
   # carry out the command that somebody has called off.
   trap 'exit 130' INT
   echo "running AOT training for $1 to speed up startup (once after a build)" >&2
-  rm -f "$root/$1/target/cetera-$1.aot" "$root/$1/target/cetera-$1.rehearsed"
+  rm -f "$root/$1/target/cetera-$1"{,-small}.aot "$root/$1/target/cetera-$1.rehearsed"
   if ! "rehearse_$1"; then
     rm -f "$root/$1/target/new.aot"
     echo "the AOT training run failed (see $root/$1/target/rehearsal.log); the only effect is slower startup" >&2
@@ -331,25 +343,29 @@ exercise_server_at() {
 }
 
 rehearse_ctl() {
-  with_members single -Xlog:disable rehearse_ctl_at && keep_cache ctl
+  with_members single -Xlog:disable rehearse_ctl_at
 }
 
 # A cache with a hole in it, after a loss of power, would not be noticed by a command: it is synced first.
+# $1: the module. $2: the name of the cache, if it is not the module's.
 keep_cache() {
-  sync "$root/$1/target/new.aot" && mv -f "$root/$1/target/new.aot" "$root/$1/target/cetera-$1.aot"
+  sync "$root/$1/target/new.aot" && mv -f "$root/$1/target/new.aot" "$root/$1/target/cetera-${2:-$1}.aot"
 }
 
 # Runs commands against the member of `with_members`.
 rehearse_ctl_at() {
-  local jvm class_path target=$root/ctl/target
+  local jvm class_path cache target=$root/ctl/target
   jvm_options ctl
   class_path ctl
   # With profiles, each command would compile every method that the whole training run has used much.
   jvm+=(-XX:-AOTRecordTraining)
-  rm -rf "$target/rehearsal" && mkdir "$target/rehearsal" &&
+  rm -rf "$target/rehearsal" && mkdir "$target/rehearsal" || return 1
+  for cache in ctl-small ctl; do
     (unset "${!ETCDCTL_@}" && cd "$target/rehearsal" && exec "$JAVA_HOME/bin/java" "${jvm[@]}" "-XX:AOTCacheOutput=$target/new.aot" \
-      -cp "$class_path" dev.cetera.ctl.TrainingRun "$@") </dev/null >"$target/rehearsal.log" 2>&1 &&
-    rm -rf "$target/rehearsal"
+      -cp "$class_path" dev.cetera.ctl.TrainingRun $cache "$@") </dev/null >"$target/rehearsal.log" 2>&1 &&
+      keep_cache ctl $cache || return 1
+  done
+  rm -rf "$target/rehearsal"
 }
 
 # Starts a member, and also a cluster if $1 is "cluster", in one JVM with option $2. Calls $3 with the directory of their

@@ -124,7 +124,7 @@ add_caches() {
   echo "${inputs%% *}" >"$tree/lib/aot-inputs.sha256"
   if [ "$(tar --extract --to-stdout --file="$archive" "$name/lib/aot-inputs.sha256" 2>/dev/null)" = "${inputs%% *}" ]; then
     step "taking the AOT caches from $archive"
-    tar --extract --no-same-owner --file="$archive" -C "$work" "$name"/lib/{launcher,ctl}.aot
+    tar --extract --no-same-owner --file="$archive" -C "$work" "$name"/lib/{launcher,ctl,ctl-small}.aot
   elif [ -n "$caches_from" ]; then
     die "bin/package: the AOT caches of $caches_from are for other sources, another commit time or another JDK"
   else
@@ -135,7 +135,7 @@ add_caches() {
 
 # Runs the training of jvm.sh on the tree's runtime and jars. It redefines functions, so call it in a subshell.
 train_caches() {
-  local module
+  local module cache
   # shellcheck source=packaging/installed.sh
   . "$tree/lib/installed.sh"
   local home=$tree root=$work/training JAVA_HOME=$tree/runtime
@@ -144,8 +144,8 @@ train_caches() {
   cd "$root" || exit
   for module in launcher ctl; do
     "rehearse_$module" || die "$(tail -n 20 "$root"/*/target/rehearsal*.log)" "bin/package: the AOT training of $module failed"
-    mv "$root/$module/target/cetera-$module.aot" "$tree/lib/$module.aot"
   done
+  for cache in "$root"/*/target/cetera-*.aot; do mv "$cache" "$tree/lib/${cache##*/cetera-}"; done
 }
 
 # Runs program $1 of the tree, without the settings of whoever builds.

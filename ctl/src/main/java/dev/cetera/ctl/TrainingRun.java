@@ -9,35 +9,41 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Runs typical commands so that the JVM can record what startup needs for its AOT cache. The JVM loads every class of
-/// the cache at each start, so a rare command with many classes of its own does not belong here.
+/// Runs typical commands so that the JVM can record what startup needs for an AOT cache. The JVM loads every class of
+/// the cache at each start, so the frequent commands have a small cache of their own, and a rare command with many
+/// classes is in neither.
 final class TrainingRun {
-    private static final List<String> COMMANDS = List.of(
+    /// The commands for which `bin/jvm.sh` selects the small cache. The last ones log in with a password.
+    private static final List<String> FREQUENT_COMMANDS = List.of(
             "version",
-            "get --help",
             "put key value",
-            "get key -w simple",
+            "get k --prefix --keys-only",
+            "del other",
+            "member list",
+            "endpoint status",
+            "endpoint health",
+            "user add root:secret",
+            "user grant-role root root",
+            "auth enable",
+            "endpoint health --user root:secret",
+            "auth disable --user root:secret",
+            "user delete root");
+
+    private static final List<String> COMMANDS = List.of(
+            "get --help",
             "get key -w json",
             "get key -w fields",
             "get key -w protobuf",
-            "get k --prefix --keys-only",
             "txn",
-            "del key",
             "lease grant 60",
             "lease list",
-            "member list",
             "member list -w table",
-            "endpoint health",
             "endpoint status -w table",
             "user list",
             "role list",
             "alarm list",
             "snapshot save snapshot.db",
-            "lock name true",
-            "user add root:secret",
-            "user grant-role root root",
-            "auth enable",
-            "auth disable --user root:secret");
+            "lock name true");
     private static final List<String> FAILING_COMMANDS = List.of("user get nobody", "watch key --rev 1 -- false");
     private static final List<String> V2_COMMANDS = List.of("set key value", "ls -r", "rm key", "cluster-health");
     private static final String TXN = """
@@ -53,27 +59,33 @@ final class TrainingRun {
 
     /// Runs the training commands.
     ///
-    /// @param arguments the certificate directory, and a member's addresses without and with mutual TLS
+    /// @param arguments the cache (`ctl` or `ctl-small`), the certificate directory, and a member's addresses
+    without
+    ///     and with mutual TLS
     static void main(String[] arguments) {
-        var endpoint = "--endpoints=" + arguments[1];
-        for (var command : COMMANDS) {
-            run("3", 0, splitArguments(endpoint + " --dial-timeout=1m --command-timeout=1m " + command));
-        }
-        for (var command : FAILING_COMMANDS) {
-            run("3", 1, splitArguments(endpoint + " " + command));
-        }
-        for (var command : V2_COMMANDS) {
-            run("2", 0, splitArguments(endpoint + " --timeout=1m --total-timeout=1m " + command));
-        }
-        var directory = Path.of(arguments[0]);
+        var directory = Path.of(arguments[1]);
+        var endpoint = "--endpoints=" + arguments[2];
         for (var keyType : List.of("rsa", "ec")) {
-            var line = splitArguments("get key --command-timeout=1m --endpoints=https://" + arguments[2]);
+            var line = splitArguments("--command-timeout 1m endpoint health --endpoints=https://" + arguments[3]);
             line.add("--cacert=" + directory.resolve("ca.pem"));
             line.add("--cert=" + directory.resolve(keyType + ".pem"));
             line.add("--key=" + directory.resolve(keyType + "-key.pem"));
             run("3", 0, line);
         }
+        var v3Flags = endpoint + " --dial-timeout=1m --command-timeout=1m ";
+        runAll("3", 0, v3Flags, FREQUENT_COMMANDS);
+        if (arguments[0].equals("ctl")) {
+            runAll("3", 0, v3Flags, COMMANDS);
+            runAll("3", 1, endpoint + " ", FAILING_COMMANDS);
+            runAll("2", 0, endpoint + " --timeout=1m --total-timeout=1m ", V2_COMMANDS);
+        }
         Main.main(new String[] {"get", "key", endpoint});
+    }
+
+    private static void runAll(String api, int expectedCode, String flags, List<String> commands) {
+        for (var command : commands) {
+            run(api, expectedCode, splitArguments(flags + command));
+        }
     }
 
     private static List<String> splitArguments(String line) {

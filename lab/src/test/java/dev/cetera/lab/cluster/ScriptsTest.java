@@ -240,6 +240,20 @@ class ScriptsTest {
     }
 
     @Test
+    void onlyFrequentCommandsWithPlainOutputGetTheSmallCache() throws Exception {
+        assertThat(run("""
+                unset ETCDCTL_API ETCDCTL_WRITE_OUT
+                show() { select_cache "$@"; printf '%s ' "$cache"; }
+                show ctl --endpoints=a endpoint health
+                show ctl get key
+                show ctl get key -w json
+                show ctl snapshot save file
+                ETCDCTL_API=2 show ctl get key
+                show launcher --name get
+                """)).isEqualTo("ctl-small ctl-small ctl ctl ctl launcher exit 0");
+    }
+
+    @Test
     void aotTrainingRunsOnceAndIgnoresTheUsersGcOption() throws Exception {
         withPrintingJdk(25);
         var output = run("""

@@ -77,12 +77,12 @@ class ArchiveInteropTest {
     /// Machine code in a cache is specific to the CPU that trained it. The JVM is asked without the launcher, whose
     /// options would make it skip such code.
     @ParameterizedTest
-    @CsvSource({"launcher, -XX:+UseCompactObjectHeaders", "ctl, -XX:+UseSerialGC"})
+    @CsvSource({"launcher, -XX:+UseCompactObjectHeaders", "ctl, -XX:+UseSerialGC", "ctl-small, -XX:+UseSerialGC"})
     void aotCachesHoldNoMachineCode(String module, String option) throws Exception {
         assertThat(sandbox.run("""
                 home=$1
                 . "$home/lib/installed.sh"
-                class_path "$2"
+                class_path "${2%-small}"
                 "$home/runtime/bin/java" -XX:AOTMode=on "-XX:AOTCache=$home/lib/$2.aot" "$3" -cp "$class_path" \
                   --enable-native-access=ALL-UNNAMED -Xlog:aot+codecache+init --version
                 """, HOME, module, option)).contains("AOT Code Cache is empty");
