@@ -7,6 +7,19 @@ sparing_compiler=(
   -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000
 )
 
+# For a member whose AOT cache has profiles. The JVM compiles a method of the training at the first notification of its
+# counters, whatever the usual thresholds are. These options are the intervals, as powers of two. A compilation takes
+# milliseconds, so with the defaults the compilers take most of the CPU time of a start and of the first requests.
+# Add no -XX:CompileCommand for single classes: one such option made C1 a third slower.
+deferred_compilation=(
+  # Calls and loop iterations before C1; the defaults are 7 and 10.
+  -XX:Tier0InvokeNotifyFreqLog=8 -XX:Tier0BackedgeNotifyFreqLog=12
+  # The same before C2; the defaults are 11 and 14. With more, a light load stays in C1's slower code for too long.
+  -XX:Tier2InvokeNotifyFreqLog=15 -XX:Tier2BackedgeNotifyFreqLog=19
+  # A method that the training has only inlined would stay in the interpreter a hundred times as long as another.
+  -XX:Tier0ProfileDelayFactor=2
+)
+
 # For a member that uses G1.
 g1_tuning=(
   # The heap follows what lives in it, two to three times as large, as Go's does. Left to itself the collector takes more
@@ -300,6 +313,7 @@ add_cache() {
   # Bytes that have turned on the disk would be code that runs, or a member that crashes at each start: it looks at their
   # checksums first, which takes it a tenth of a second, and goes on without a cache. A command would need half as long again.
   [ "$1" != launcher ] || jvm+=(-XX:+VerifySharedSpaces)
+  [ "$1" != launcher ] || jvm+=("${deferred_compilation[@]}")
 }
 
 # Makes the caches of the programs as they are built now. For the tests, which start them as users do, but must not build.
