@@ -61,7 +61,7 @@ final class TrainingRun {
     ///
     /// @param arguments the cache (`ctl` or `ctl-small`), the certificate directory, and a member's addresses
     without
-    ///     and with mutual TLS
+    ///     addresses without and with mutual TLS
     static void main(String[] arguments) {
         var directory = Path.of(arguments[1]);
         var endpoint = "--endpoints=" + arguments[2];

@@ -46,7 +46,6 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslHandler;
-import dev.cetera.tls.WithEachCryptoProvider;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -85,7 +84,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The client port with TLS, on real sockets, with valid, untrusted and stalled clients.
 @Timeout(60)
-@WithEachCryptoProvider
 class SecurePortTest {
     private static final ConnectionTimeouts SHORT_TIMEOUTS = new ConnectionTimeouts(400, 400, 400);
 

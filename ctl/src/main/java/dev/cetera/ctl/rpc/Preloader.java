@@ -8,7 +8,7 @@ import java.text.DecimalFormatSymbols;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Initializes the parts of the JDK and of gRPC that the first connection needs, on background threads, while the
+/// Initializes the parts of the JDK and of gRPC that the first connection needs, on another thread, while the
 /// command's thread initializes Netty. It only fills caches, so nothing waits for it. It must not use Netty, whose
 /// static initializers depend on each other and could deadlock. Thread-safe.
 final class Preloader {

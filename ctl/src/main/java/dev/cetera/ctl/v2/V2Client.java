@@ -164,7 +164,8 @@ final class V2Client implements AutoCloseable {
                 return isWatch ? pending.get() : total.await(pending);
             } catch (ExecutionException e) {
                 boolean isRepeatable = e.getCause() instanceof HttpConnectTimeoutException
-                        || (e.getCause() instanceof HttpTimeoutException && request.method().equals("GET"));
+                        || (e.getCause() instanceof HttpTimeoutException
+                                && request.method().equals("GET"));
                 var waited = totalBefore.minus(total.remaining());
                 var unused = options.headerTimeout().minus(waited);
                 if (isWatch || !isRepeatable || unused.compareTo(waited) <= 0) {

@@ -139,7 +139,8 @@ public final class LeaseCommands {
         }
     }
 
-    private static void printRenewals(Session session, Lease leases, long id) throws CommandException, InterruptedException {
+    private static void printRenewals(Session session, Lease leases, long id)
+            throws CommandException, InterruptedException {
         var events = new LinkedBlockingQueue<KeepAliveEvent>();
         var keepAlive = leases.keepAlive(id, new LeaseListener() {
             @Override
