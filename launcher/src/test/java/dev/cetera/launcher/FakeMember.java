@@ -26,6 +26,7 @@ final class FakeMember implements NodeFactory, NodeFactory.RunningMember {
     final CompletableFuture<Void> ready;
     boolean closed;
     boolean leadershipTransferred;
+    Runnable beforePublished = () -> {};
     Runnable onLeadershipTransfer = () -> {};
     Supplier<List<ServerServiceDefinition>> services = List::of;
 
@@ -52,6 +53,7 @@ final class FakeMember implements NodeFactory, NodeFactory.RunningMember {
 
     @Override
     public RunningMember start(Config config, Metrics metrics, PeerAccess peerAccess, Consumer<Throwable> onExit) {
+        beforePublished = peerAccess.acceptClients();
         return this;
     }
 

@@ -1,6 +1,7 @@
 package dev.cetera.launcher;
 
 import static dev.cetera.launcher.FakeMember.arguments;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,6 +9,7 @@ import dev.cetera.config.CommandLine;
 import dev.cetera.config.CommandLine.Outcome;
 import dev.cetera.config.Config;
 import dev.cetera.embed.Cetera;
+import dev.cetera.embed.ClientSockets;
 import dev.cetera.embed.NodeFactory;
 import dev.cetera.embed.Standalone;
 import dev.cetera.logs.LogLevel;
@@ -19,10 +21,15 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,9 +42,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Starting, serving and closing a member inside the process.
 final class StandaloneTest {
+    private static final String GET_VERSION = "GET /version HTTP/1.0\r\n\r\n";
+
     /// A port of this address stays free until it is bound; outgoing connections take ports of 127.0.0.1.
     private static final String UNUSED_LOOPBACK = "127.0.0.77";
 
@@ -239,7 +250,7 @@ final class StandaloneTest {
         return ((Outcome.Run) CommandLine.read(args, Map.of())).config();
     }
 
-    /// A TCP probe may have to succeed before the next member is started, but clients must not wait here.
+    /// A TCP probe may have to succeed before the next member is started, but HTTP clients must fail over.
     @Test
     void theClientPortRespondsWith503WhileTheMemberWaitsForAQuorum() throws Exception {
         var member = new FakeMember(new CompletableFuture<>());
@@ -253,12 +264,39 @@ final class StandaloneTest {
             awaitStartupResponse(http, port);
             assertThatThrownBy(() -> startMember(config, new FakeMember(new CompletableFuture<>()), _ -> {}, _ -> {}))
                     .hasMessage("listen tcp " + UNUSED_LOOPBACK + ":" + port + ": bind: address already in use");
-            member.ready.complete(null);
-            cetera.awaitServing(10_000);
-            assertThat(http.send(httpGet(port, "/version"), BodyHandlers.ofString())
-                            .statusCode())
-                    .isEqualTo(200);
+            assertThat(exchange(port, "POST / HTTP/1.0\r\n\r\n" + "x".repeat(20_000)))
+                    .endsWith("\r\n\r\nthe member is starting, or waits for a quorum\n");
+            assertThat(exchange(port, "HEAD / HTTP/1.0\r\n\r\n")).endsWith("Connection: close\r\n\r\n");
+
+            member.beforePublished.run();
+            try (var socket = send(port, GET_VERSION)) {
+                assertHeld(socket);
+                member.ready.complete(null);
+                assertThat(readAll(socket)).contains(" 200 OK");
+            }
         }
+    }
+
+    private static Socket send(int port, String request) throws IOException {
+        var socket = new Socket(UNUSED_LOOPBACK, port);
+        socket.getOutputStream().write(request.getBytes(US_ASCII));
+        return socket;
+    }
+
+    private static String readAll(Socket socket) throws IOException {
+        socket.setSoTimeout(60_000);
+        return new String(socket.getInputStream().readAllBytes(), US_ASCII);
+    }
+
+    private static String exchange(int port, String request) throws IOException {
+        try (var socket = send(port, request)) {
+            return readAll(socket);
+        }
+    }
+
+    private static void assertHeld(Socket socket) throws IOException {
+        socket.setSoTimeout(200);
+        assertThatThrownBy(socket.getInputStream()::read).isInstanceOf(SocketTimeoutException.class);
     }
 
     private static void awaitStartupResponse(HttpClient http, int port) {
@@ -274,7 +312,7 @@ final class StandaloneTest {
     }
 
     @Test
-    void theClientPortRespondsWith503WhileAutopilotWaitsForOtherMembers(@TempDir Path data) throws Exception {
+    void theClientPortListensUntilAutopilotsJoinIsCancelled(@TempDir Path data) throws Exception {
         int port = freePort();
         var peerUrl = "http://" + UNUSED_LOOPBACK + ":" + freePort();
         var config = withClientUrls(
@@ -285,29 +323,51 @@ final class StandaloneTest {
                 "--initial-advertise-peer-urls=" + peerUrl,
                 "--initial-cluster=s1=" + peerUrl + ",s2=http://" + UNUSED_LOOPBACK + ":" + freePort());
         var cancelled = new AtomicBoolean();
-        try (var threads = Executors.newVirtualThreadPerTaskExecutor();
-                var http = HttpClient.newHttpClient()) {
+        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             var startFuture = threads.submit(() -> Standalone.start(
                     config, new FakeMember(new CompletableFuture<>()), _ -> {}, _ -> {}, cancelled::get));
             try {
-                awaitStartupResponse(http, port);
+                Await.await("the port listens", Duration.ofSeconds(60), () -> {
+                    send(port, "").close();
+                    return true;
+                });
             } finally {
                 cancelled.set(true);
             }
             assertThatThrownBy(startFuture::get).hasMessageContaining("stopped while waiting to join a cluster");
+            new ServerSocket(port, 1, InetAddress.ofLiteral(UNUSED_LOOPBACK)).close();
         }
     }
 
     @Test
-    void theOnlyMemberOfANewClusterAcceptsConnectionsBeforeItServes() throws Exception {
+    void aConnectionFromBeforeTheMemberStartsIsServed() throws Exception {
         int port = freePort();
-        try (var _ = startMember(
-                        withClientUrls("http://" + UNUSED_LOOPBACK + ":" + port),
-                        new FakeMember(new CompletableFuture<>()),
-                        _ -> {},
-                        _ -> {});
-                var socket = new Socket(UNUSED_LOOPBACK, port)) {
-            assertThat(socket.isConnected()).isTrue();
+        var config = withClientUrls("http://" + UNUSED_LOOPBACK + ":" + port);
+        var member = new FakeMember(new CompletableFuture<>());
+        try (var sockets = new ClientSockets(config)) {
+            var discovered = Standalone.discover(config, sockets);
+            try (var socket = send(port, GET_VERSION);
+                    var _ = Standalone.start(discovered, sockets, member, _ -> {}, _ -> {}, () -> false)) {
+                assertHeld(socket);
+                member.ready.complete(null);
+                assertThat(readAll(socket)).contains(" 200 OK");
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {GET_VERSION, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"})
+    void aHeldConnectionIsNotReadIntoMemory(String firstBytes) throws Exception {
+        try (var cetera = startMember(
+                        Config.ofFlags(arguments(dir)), new FakeMember(new CompletableFuture<>()), _ -> {}, _ -> {});
+                var socket = SocketChannel.open(cetera.clientAddresses().getFirst());
+                var selector = Selector.open()) {
+            long sentBytes = socket.write(US_ASCII.encode(firstBytes));
+            socket.configureBlocking(false).register(selector, SelectionKey.OP_WRITE);
+            while (selector.select(_ -> {}, 500) > 0) {
+                sentBytes += socket.write(ByteBuffer.allocate(1 << 20));
+                assertThat(sentBytes).isLessThan(64 << 20);
+            }
         }
     }
 

@@ -42,44 +42,33 @@ public final class Cetera implements AutoCloseable {
         if (!config.settings().get(MemberSetting.PROXY).equals("off")) {
             throw new IOException("--proxy starts a v2 proxy, which cannot be embedded");
         }
-        var cetera = start(DiscoveryStep.run(config), DiskMember::start, _ -> {}, onFatal, () -> false);
-        if (cetera.server.isSingleMember()) {
-            // Clients of a single member cannot fail over, and may connect as soon as this method returns.
-            try {
-                cetera.server.clientListener().listen();
-            } catch (IOException error) {
-                cetera.close();
-                throw error;
-            }
+        try (var sockets = new ClientSockets(config)) {
+            return start(DiscoveryStep.run(config, sockets), sockets, DiskMember::start, _ -> {}, onFatal, () -> false);
         }
-        return cetera;
     }
 
     /// Starts a member, after it has joined a cluster if it runs autopilot.
     ///
+    /// @param onLogLevelChange called when an operator changes the log level over HTTP
     /// @param cancelled see [JoinStep#start]
     static Cetera start(
             Config config,
+            ClientSockets sockets,
             NodeFactory factory,
             Consumer<LogLevel> onLogLevelChange,
             Consumer<Throwable> onFatal,
             BooleanSupplier cancelled)
             throws IOException {
+        sockets.tryListen();
         Interceptors.check(config.settings());
+        JoinStep.Starter starter = () -> {
+            var server = new MemberServer(config);
+            server.start(sockets, factory, onLogLevelChange, onFatal);
+            return new Cetera(server);
+        };
         return config.settings().get(MemberSetting.AUTOPILOT)
-                ? JoinStep.start(config, cancelled, () -> start(config, factory, onLogLevelChange, onFatal))
-                : start(config, factory, onLogLevelChange, onFatal);
-    }
-
-    /// As [#start(Config, Consumer)], with the member created by `factory`.
-    ///
-    /// @param onLogLevelChange called when an operator changes the log level over HTTP
-    static Cetera start(
-            Config config, NodeFactory factory, Consumer<LogLevel> onLogLevelChange, Consumer<Throwable> onFatal)
-            throws IOException {
-        var server = new MemberServer(config);
-        server.start(factory, onLogLevelChange, onFatal);
-        return new Cetera(server);
+                ? JoinStep.start(config, sockets, cancelled, starter)
+                : starter.start();
     }
 
     Metrics metrics() {

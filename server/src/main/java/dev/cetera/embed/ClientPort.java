@@ -16,7 +16,6 @@ import dev.cetera.logs.LogEvent;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
-import dev.cetera.net.BindFailure;
 import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.EventLoops;
 import dev.cetera.node.Node;
@@ -32,8 +31,10 @@ import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -47,6 +48,10 @@ final class ClientPort implements AutoCloseable {
     /// proposal timeout.
     private static final long GRACE_MILLIS = 5000;
 
+    /// How long after the ports are created an HTTP request still waits for the member, instead of failing over. It
+    /// covers a restart and an election at the default timeouts.
+    private static final long HTTP_HOLD_MILLIS = 3000;
+
     private final Config config;
     private final Metrics metrics;
     private final Supplier<Config.Web> web;
@@ -59,13 +64,14 @@ final class ClientPort implements AutoCloseable {
     /// Null until the member has started.
     private volatile @Nullable Services services;
 
-    /// Binds the client URLs. Connections are accepted after [#listen] or [#serve].
+    /// Binds the client URLs. Connections wait until [#serve].
     ClientPort(
             Config config,
             PresentedRelease release,
             Metrics metrics,
             EventLoops eventLoops,
             Listeners listeners,
+            ClientSockets sockets,
             int maxMessageBytes)
             throws IOException {
         Supplier<Config.Web> webConfig = () -> new ReleaseDefaults(config.settings(), release.get()).web(config.web());
@@ -75,6 +81,7 @@ final class ClientPort implements AutoCloseable {
         this.web = webConfig;
         this.v2 = v2Api;
         var addresses = listeners.clientAddresses();
+        sockets.listen();
         var memory = eventLoops.clientMemory();
         long requestMillis = ConnectionTimeouts.DEFAULT.requestMillis();
         var gateway = new Gateway(inProcess, maxMessageBytes, requestMillis, memory).withRelease(release);
@@ -90,12 +97,17 @@ final class ClientPort implements AutoCloseable {
         };
         this.port = MuxListener.forClients(
                 eventLoops,
-                addresses,
+                addresses.stream().map(sockets::withChannel).toList(),
                 maxMessageBytes,
                 config.keepAlive(),
                 metrics,
                 beforeRouter,
                 ConnectionTimeouts.DEFAULT);
+        if (!isSingleMember(config)) {
+            var _ = eventLoops
+                    .acceptors()
+                    .schedule(port.startupResponder()::start, HTTP_HOLD_MILLIS, TimeUnit.MILLISECONDS);
+        }
         if (config.profiling() == Profiling.SERVED) {
             LOG.info("pprof is enabled under /debug/pprof");
         }
@@ -104,18 +116,15 @@ final class ClientPort implements AutoCloseable {
         }
     }
 
-    /// Accepts connections, and holds them until the member serves.
-    void listen() throws IOException {
-        port.listen();
+    private static boolean isSingleMember(Config config) {
+        return !config.settings().get(MemberSetting.AUTOPILOT)
+                && Arrays.stream(config.bootstrap().initialCluster().split(",", -1))
+                        .allMatch(entry -> entry.startsWith(config.name() + "="));
     }
 
-    /// Like [#listen], but leaves a failure to [#serve], which retries the bind and reports it.
-    void tryListen() {
-        try {
-            port.listen();
-        } catch (BindFailure _) {
-            // reported by serve
-        }
+    /// Makes all requests wait until [#serve], which follows shortly.
+    void holdRequests() {
+        port.startupResponder().stop();
     }
 
     /// Adds the services that only clients are offered to the member's, and returns them all.
@@ -133,8 +142,7 @@ final class ClientPort implements AutoCloseable {
     /// Starts to serve requests.
     ///
     /// @param registry the result of [#register]
-    void serve(NodeFactory.RunningMember member, HandlerRegistry registry, Consumer<LogLevel> onLogLevelChange)
-            throws BindFailure {
+    void serve(NodeFactory.RunningMember member, HandlerRegistry registry, Consumer<LogLevel> onLogLevelChange) {
         var node = member.node();
         v2.set(new V2Api(
                 node,

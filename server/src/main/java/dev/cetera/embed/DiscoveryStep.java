@@ -20,7 +20,8 @@ final class DiscoveryStep {
     /// Returns the configuration with the discovered initial cluster. A member that has a WAL skips discovery.
     ///
     /// @throws dev.cetera.discovery.ClusterFullException if the discovery service has all initial members already
-    static Config run(Config config) throws IOException {
+    static Config run(Config config, ClientSockets sockets) throws IOException {
+        sockets.tryListen();
         if (!Discovery.isConfigured(config)) {
             return config;
         }
@@ -30,16 +31,14 @@ final class DiscoveryStep {
             return config.toBuilder().set("discovery-srv", "").build();
         }
         if (Discovery.usesService(config)) {
-            checkCanStart(config);
+            checkCanStart(config, sockets);
         }
-        try (var _ = new StartupPorts(config)) {
-            return config.toBuilder().bootstrap(Discovery.join(config)).build();
-        }
+        return config.toBuilder().bootstrap(Discovery.join(config)).build();
     }
 
     /// Checks for the most common configuration errors first, because a registration permanently takes one of the
     /// cluster's slots, and a new voter counts towards its quorum.
-    static void checkCanStart(Config config) throws IOException {
+    static void checkCanStart(Config config, ClientSockets sockets) throws IOException {
         if (TlsSettings.hasClusterCa(config)) {
             var _ = ClusterCaSettings.open(config);
         }
@@ -48,21 +47,15 @@ final class DiscoveryStep {
                 ServerTls.checkFiles(tls.certificate(), tls.key());
             }
         }
-        if (config.settings().get(MemberSetting.SOCKET_REUSE_PORT)) {
-            return;
-        }
-        for (var urls :
-                List.of(config.addresses().listenPeer(), config.addresses().listenClient())) {
-            for (var url : urls) {
-                if (!url.isSocketFile()) {
-                    var address = new InetSocketAddress(url.host(), Integer.parseInt(url.port()));
-                    try (var socket = new ServerSocket()) {
-                        socket.bind(address);
-                    } catch (IOException e) {
-                        throw new BindFailure("tcp", url.address(), e);
-                    }
+        for (var url : config.addresses().listenPeer()) {
+            if (!url.isSocketFile() && !config.settings().get(MemberSetting.SOCKET_REUSE_PORT)) {
+                try (var socket = new ServerSocket()) {
+                    socket.bind(new InetSocketAddress(url.host(), Integer.parseInt(url.port())));
+                } catch (IOException e) {
+                    throw new BindFailure("tcp", url.address(), e);
                 }
             }
         }
+        sockets.listen();
     }
 }

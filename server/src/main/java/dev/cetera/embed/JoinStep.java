@@ -54,7 +54,8 @@ final class JoinStep {
     /// Blocks until the member has joined a cluster, and starts it.
     ///
     /// @param cancelled polled while it waits; the start then fails, as it does after an interrupt
-    static Cetera start(Config config, BooleanSupplier cancelled, Starter starter) throws IOException {
+    static Cetera start(Config config, ClientSockets sockets, BooleanSupplier cancelled, Starter starter)
+            throws IOException {
         var actions = new ConcurrentLinkedQueue<AutopilotAction>();
         var environment = new Joiner.Environment(
                 Disk.real(),
@@ -68,7 +69,7 @@ final class JoinStep {
         while (true) {
             var joiner = Joiner.open(memberConfig, environment, damageReason);
             if (joiner != null) {
-                run(joiner, config, cancelled);
+                run(joiner, config, sockets, cancelled);
             }
             try {
                 var cetera = starter.start();
@@ -102,12 +103,13 @@ final class JoinStep {
         }
     }
 
-    private static void run(Joiner joiner, Config config, BooleanSupplier cancelled) throws IOException {
+    private static void run(Joiner joiner, Config config, ClientSockets sockets, BooleanSupplier cancelled)
+            throws IOException {
         // A new voter that cannot start may cost the quorum.
-        DiscoveryStep.checkCanStart(config);
+        DiscoveryStep.checkCanStart(config, sockets);
         var httpListeners = new ArrayList<HttpListener>();
         var eventLoops = EventLoops.create();
-        try (var _ = new StartupPorts(config)) {
+        try {
             var listeners = new Listeners(config, eventLoops, () -> true);
             var peerTls = listeners.peerDialTls();
             var _ = listeners.clientAddresses();

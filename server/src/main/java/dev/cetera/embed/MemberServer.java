@@ -3,13 +3,11 @@ package dev.cetera.embed;
 import dev.cetera.config.Config;
 import dev.cetera.config.Config.MetricsDetail;
 import dev.cetera.config.FeatureGate;
-import dev.cetera.config.MemberSetting;
 import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.listener.HttpListener;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.metrics.Metrics;
-import dev.cetera.net.BindFailure;
 import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.EventLoops;
 import dev.cetera.node.Node;
@@ -24,7 +22,6 @@ import dev.cetera.version.PresentedRelease;
 import io.grpc.HandlerRegistry;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -72,10 +69,14 @@ final class MemberServer {
     }
 
     /// Starts the member, or releases everything if that fails.
-    void start(NodeFactory factory, Consumer<LogLevel> onLogLevelChange, Consumer<Throwable> onFatal)
+    void start(
+            ClientSockets sockets,
+            NodeFactory factory,
+            Consumer<LogLevel> onLogLevelChange,
+            Consumer<Throwable> onFatal)
             throws IOException {
         try {
-            open(factory, onLogLevelChange, cause -> reportFatal(cause, onFatal));
+            open(sockets, factory, onLogLevelChange, cause -> reportFatal(cause, onFatal));
         } catch (Throwable error) { // includes Errors, such as from an incompatible gRPC on the class path
             close();
             undoFirstStart();
@@ -96,7 +97,11 @@ final class MemberServer {
         }
     }
 
-    private void open(NodeFactory factory, Consumer<LogLevel> onLogLevelChange, Consumer<Throwable> onFatal)
+    private void open(
+            ClientSockets sockets,
+            NodeFactory factory,
+            Consumer<LogLevel> onLogLevelChange,
+            Consumer<Throwable> onFatal)
             throws IOException {
         firstStart = DiskMember.firstStart(config);
         boolean isNew = DiskMember.isNew(config);
@@ -104,15 +109,12 @@ final class MemberServer {
         var listeners = new Listeners(config, eventLoops, this::trustedCaRequiresCerts);
         var peers = new PeerPort(config, release, metrics, eventLoops, listeners, limits.maxMessageBytes());
         peerListener = peers;
-        var clients = new ClientPort(config, release, metrics, eventLoops, listeners, limits.maxMessageBytes());
+        var clients =
+                new ClientPort(config, release, metrics, eventLoops, listeners, sockets, limits.maxMessageBytes());
         clientListener = clients;
-        if (isNew && isSingleMember()) {
-            // Clients of a single member cannot fail over, and a refused connection would cost them a reconnect
-            // backoff.
-            clients.tryListen();
-        }
         SettingsLogger.logSummary(config, release.get());
-        var access = new NodeFactory.PeerAccess(peers.transport(), peers.clientListener(), release, clients::tryListen);
+        var access =
+                new NodeFactory.PeerAccess(peers.transport(), peers.clientListener(), release, clients::holdRequests);
         var running = factory.start(config, metrics, access, onFatal);
         member = running;
         var node = running.node();
@@ -200,11 +202,7 @@ final class MemberServer {
         if (closed) {
             return;
         }
-        try {
-            clients.serve(running, registry, onLogLevelChange);
-        } catch (BindFailure error) {
-            throw new CompletionException(error);
-        }
+        clients.serve(running, registry, onLogLevelChange);
         servesClients = true;
         clients.logServing();
         // Dependent actions may block, and this is the apply thread.
@@ -231,12 +229,6 @@ final class MemberServer {
     /// Clients are identified by their certificate's common name only if client certificates are required.
     private CertificateAuth certificateAuth() {
         return TlsSettings.identifiesClients(config) ? CertificateAuth.COMMON_NAME : CertificateAuth.IGNORE;
-    }
-
-    boolean isSingleMember() {
-        return !config.settings().get(MemberSetting.AUTOPILOT)
-                && Arrays.stream(config.bootstrap().initialCluster().split(",", -1))
-                        .allMatch(entry -> entry.startsWith(config.name() + "="));
     }
 
     ClientPort clientListener() {

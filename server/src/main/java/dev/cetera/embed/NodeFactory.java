@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 public interface NodeFactory {
     /// A member's peer transport and client, and the release that it presents to its peers.
     ///
-    /// @param acceptClients makes the client ports accept connections and hold them until the member serves
+    /// @param acceptClients makes the client ports hold all requests until the member serves
     record PeerAccess(
             RaftTransport transport, PeerClient peerClient, PresentedRelease release, Runnable acceptClients) {}
 

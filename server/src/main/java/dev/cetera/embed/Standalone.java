@@ -1,6 +1,7 @@
 package dev.cetera.embed;
 
 import dev.cetera.config.Config;
+import dev.cetera.discovery.Discovery;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.spi.CatchUpProgress;
@@ -27,8 +28,18 @@ public final class Standalone {
     /// Returns the configuration with the discovered initial cluster. Blocks until that cluster is complete.
     ///
     /// @throws dev.cetera.discovery.ClusterFullException if the discovery service has all initial members already
+    public static Config discover(Config config, ClientSockets sockets) throws IOException {
+        return DiscoveryStep.run(config, sockets);
+    }
+
+    /// As [#discover(Config, ClientSockets)], but closes the connections of the clients that have waited.
     public static Config discover(Config config) throws IOException {
-        return DiscoveryStep.run(config);
+        if (!Discovery.isConfigured(config)) {
+            return config;
+        }
+        try (var sockets = new ClientSockets(config)) {
+            return discover(config, sockets);
+        }
     }
 
     /// The [NodeFactory] of a member on the real file system.
@@ -51,12 +62,26 @@ public final class Standalone {
     /// @param cancelled polled while a member with `--autopilot` waits to join a cluster; the start then fails
     public static Cetera start(
             Config config,
+            ClientSockets sockets,
             NodeFactory factory,
             Consumer<LogLevel> onLogLevelChange,
             Consumer<Throwable> onFatal,
             BooleanSupplier cancelled)
             throws IOException {
-        return Cetera.start(config, factory, onLogLevelChange, onFatal, cancelled);
+        return Cetera.start(config, sockets, factory, onLogLevelChange, onFatal, cancelled);
+    }
+
+    /// Starts a member whose client ports do not listen yet.
+    public static Cetera start(
+            Config config,
+            NodeFactory factory,
+            Consumer<LogLevel> onLogLevelChange,
+            Consumer<Throwable> onFatal,
+            BooleanSupplier cancelled)
+            throws IOException {
+        try (var sockets = new ClientSockets(config)) {
+            return start(config, sockets, factory, onLogLevelChange, onFatal, cancelled);
+        }
     }
 
     /// Returns whether autopilot repairs a member that has ended with this failure when it is started again.

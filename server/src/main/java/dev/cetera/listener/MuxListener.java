@@ -35,11 +35,13 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ReflectiveChannelFactory;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.group.ChannelGroup;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -83,7 +85,7 @@ public final class MuxListener implements AutoCloseable {
 
     private static final KeepAlive NO_PINGS = new KeepAlive(0, 0, 0);
 
-    private final List<ListenSocket> sockets;
+    private final StartupResponder startupResponder;
     private final List<Server> servers;
     private final List<SocketAddress> socketFiles;
     private final CompletableFuture<HttpRouter> routerFuture;
@@ -94,8 +96,19 @@ public final class MuxListener implements AutoCloseable {
     private final ReconnectRequests reconnectRequests;
 
     /// An address to bind, together with its configured text.
+    ///
+    /// @param channel already [listens][dev.cetera.net.ListeningChannels] on the address, unless it is null
     public record Address(
-            SocketAddress socket, String displayAddress, ListenerSecurity security, ListenOptions options) {
+            SocketAddress socket,
+            String displayAddress,
+            ListenerSecurity security,
+            ListenOptions options,
+            @Nullable ServerChannel channel) {
+        /// Creates an address on which nothing listens yet.
+        public Address(SocketAddress socket, String displayAddress, ListenerSecurity security, ListenOptions options) {
+            this(socket, displayAddress, security, options, null);
+        }
+
         /// Creates an address with the default options.
         public Address(SocketAddress socket, String displayAddress, ListenerSecurity security) {
             this(socket, displayAddress, security, ListenOptions.DEFAULT);
@@ -134,12 +147,13 @@ public final class MuxListener implements AutoCloseable {
 
     private MuxListener(
             List<Address> addresses,
-            List<ListenSocket> sockets,
+            List<Server> servers,
+            StartupResponder startupResponder,
             ListenerContext context,
             CompletableFuture<HttpRouter> routerFuture,
             DeferredRegistry services) {
-        this.sockets = sockets;
-        this.servers = sockets.stream().map(ListenSocket::server).toList();
+        this.servers = servers;
+        this.startupResponder = startupResponder;
         this.socketFiles = addresses.stream()
                 .map(Address::socket)
                 .filter(address -> !(address instanceof InetSocketAddress))
@@ -151,7 +165,7 @@ public final class MuxListener implements AutoCloseable {
         this.services = services;
     }
 
-    /// Binds all client addresses. Until [#listen] or [#serve], a fixed TCP port is a [dev.cetera.net.StartupPort].
+    /// Binds all client addresses. Connections wait until [#serve].
     ///
     /// @param maxMessageBytes the maximum request size; the services reject larger requests
     /// @param frontHandlers see [#forPeers]
@@ -199,13 +213,13 @@ public final class MuxListener implements AutoCloseable {
                 eventLoops.unsentBudget(),
                 eventLoops.clientMemory());
         var tracerFactory = new ByteCountingTracerFactory(traffic);
-        var sockets = bind(
+        var startupResponder = new StartupResponder();
+        var servers = bind(
                 addresses,
-                ListenSocket::reserve,
-                address -> builder(eventLoops, address, maxMessageBytes, keepAlive, context, services)
+                address -> builder(eventLoops, address, maxMessageBytes, keepAlive, context, startupResponder, services)
                         .workerEventLoopGroup(eventLoops.clientLoops())
                         .addStreamTracerFactory(tracerFactory));
-        return new MuxListener(addresses, sockets, context, routerFuture, services);
+        return new MuxListener(addresses, servers, startupResponder, context, routerFuture, services);
     }
 
     /// Binds all peer addresses. Until [#serve], gRPC connections wait and HTTP/1.1 requests follow
@@ -241,12 +255,12 @@ public final class MuxListener implements AutoCloseable {
                 DirectServices.uncounted(services),
                 eventLoops.unsentBudget(),
                 eventLoops.peerMemory());
-        var sockets = bind(
+        var startupResponder = new StartupResponder();
+        var servers = bind(
                 addresses,
-                ListenSocket::listen,
-                address -> builder(eventLoops, address, maxMessageBytes, NO_PINGS, context, services)
+                address -> builder(eventLoops, address, maxMessageBytes, NO_PINGS, context, startupResponder, services)
                         .workerEventLoopGroup(eventLoops.peerLoops()));
-        return new MuxListener(addresses, sockets, context, routerFuture, services);
+        return new MuxListener(addresses, servers, startupResponder, context, routerFuture, services);
     }
 
     /// Returns a server builder with everything configured except the worker event loops.
@@ -256,15 +270,16 @@ public final class MuxListener implements AutoCloseable {
             int maxMessageBytes,
             KeepAlive keepAlive,
             ListenerContext context,
+            StartupResponder startupResponder,
             DeferredRegistry services) {
         long minPingNanos = keepAlive.minTimeNanos() > 0 ? keepAlive.minTimeNanos() : DEFAULT_MIN_PING_INTERVAL_NANOS;
-        var credentials =
-                InternalNettyServerCredentials.create(ProtocolDetector.negotiator(context, address, minPingNanos));
+        var credentials = InternalNettyServerCredentials.create(
+                ProtocolDetector.negotiator(context, startupResponder, address, minPingNanos));
         var channelFactory = new ReflectiveChannelFactory<ServerChannel>(eventLoops.channelType(address.socket()));
         var builder = NettyServerBuilder.forAddress(address.socket(), credentials)
                 .bossEventLoopGroup(eventLoops.acceptors())
                 .channelFactory(() -> {
-                    var serverChannel = channelFactory.newChannel();
+                    var serverChannel = Objects.requireNonNullElseGet(address.channel(), channelFactory::newChannel);
                     serverChannel
                             .pipeline()
                             .addLast(context.connectionLimit(), new AcceptPacer(context.connectionLimit()));
@@ -292,28 +307,22 @@ public final class MuxListener implements AutoCloseable {
         return builder;
     }
 
-    @FunctionalInterface
-    private interface Binding {
-        void bind(ListenSocket socket) throws BindFailure;
-    }
-
     /// Creates one server per address. If an address cannot be bound, all are released.
-    private static List<ListenSocket> bind(
-            List<Address> addresses, Binding binding, Function<Address, NettyServerBuilder> builder)
+    private static List<Server> bind(List<Address> addresses, Function<Address, NettyServerBuilder> builder)
             throws BindFailure {
-        var sockets = new ArrayList<ListenSocket>();
-        try {
-            for (var address : addresses) {
-                var socket = new ListenSocket(address, builder.apply(address).build());
-                sockets.add(socket); // before binding, because gRPC retains every built server until it is shut down
-                binding.bind(socket);
+        var servers = new ArrayList<Server>();
+        for (var address : addresses) {
+            var server = builder.apply(address).build();
+            servers.add(server); // before binding, because gRPC retains every built server until it is shut down
+            try {
+                SocketFiles.prepare(address.socket());
+                var _ = server.start();
+            } catch (IOException e) {
+                servers.forEach(Server::shutdownNow);
+                throw new BindFailure(SocketFiles.network(address.socket()), address.displayAddress(), e);
             }
-        } catch (BindFailure e) {
-            sockets.forEach(ListenSocket::shutdown);
-            sockets.forEach(socket -> socket.server().shutdownNow());
-            throw e;
         }
-        return List.copyOf(sockets);
+        return List.copyOf(servers);
     }
 
     private static void configureKeepAlive(NettyServerBuilder builder, KeepAlive keepAlive) {
@@ -327,24 +336,20 @@ public final class MuxListener implements AutoCloseable {
         }
     }
 
-    /// Listens on the reserved addresses. Connections wait until [#serve].
-    public void listen() throws BindFailure {
-        for (var socket : sockets) {
-            socket.listen();
-        }
+    public StartupResponder startupResponder() {
+        return startupResponder;
     }
 
     /// Serves the waiting connections and all later ones.
-    public void serve(HandlerRegistry registry, HttpRouter router) throws BindFailure {
+    public void serve(HandlerRegistry registry, HttpRouter router) {
         services.registry = registry;
         routerFuture.complete(router);
-        listen();
     }
 
     /// Returns the TCP addresses in the configured order.
     public List<InetSocketAddress> addresses() {
-        return sockets.stream()
-                .flatMap(socket -> socket.addresses().stream())
+        return servers.stream()
+                .flatMap(server -> server.getListenSockets().stream())
                 .filter(InetSocketAddress.class::isInstance)
                 .map(InetSocketAddress.class::cast)
                 .toList();
@@ -368,7 +373,7 @@ public final class MuxListener implements AutoCloseable {
     /// @param callsInFlight supplies the number of in-flight unary calls
     /// @return whether gRPC clients were still connected
     public boolean drain(long graceMillis, LongSupplier callsInFlight) throws InterruptedException {
-        sockets.forEach(ListenSocket::shutdown);
+        servers.forEach(Server::shutdown);
         httpConnections.forEach(GracefulCloseHandler::closeWhenIdle);
         var httpClosed = httpConnections.newCloseFuture();
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(graceMillis);
@@ -390,7 +395,7 @@ public final class MuxListener implements AutoCloseable {
 
     @Override
     public void close() {
-        sockets.forEach(ListenSocket::shutdown); // first, so that aborted clients cannot reconnect
+        servers.forEach(Server::shutdown); // first, so that aborted clients cannot reconnect
         // Abort the connections, because gRPC would end each stream with a code that clients take for their own
         // cancellation.
         Connections.abortAll(grpcConnections);

@@ -38,6 +38,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
 
     private final GrpcHttp2ConnectionHandler grpcHandler;
     private final ListenerContext context;
+    private final StartupResponder startupResponder;
     private final @Nullable SSLSession session;
     private final ServedProtocols protocols;
     private final long minPingNanos;
@@ -47,6 +48,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     private ProtocolDetector(
             GrpcHttp2ConnectionHandler grpcHandler,
             ListenerContext context,
+            StartupResponder startupResponder,
             @Nullable SSLSession session,
             ServedProtocols protocols,
             long minPingNanos) {
@@ -54,12 +56,17 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         this.minPingNanos = minPingNanos;
         this.grpcHandler = grpcHandler;
         this.context = context;
+        this.startupResponder = startupResponder;
         this.session = session;
         this.deadline = new ConnectionDeadline(context.timeouts().firstBytesMillis());
     }
 
     /// Returns a replacement for gRPC's protocol negotiator.
-    static ProtocolNegotiator negotiator(ListenerContext context, MuxListener.Address address, long minPingNanos) {
+    static ProtocolNegotiator negotiator(
+            ListenerContext context,
+            StartupResponder startupResponder,
+            MuxListener.Address address,
+            long minPingNanos) {
         var plaintext = InternalProtocolNegotiators.serverPlaintext();
         return new ProtocolNegotiator() {
             @Override
@@ -74,7 +81,12 @@ final class ProtocolDetector extends ByteToMessageDecoder {
                         context,
                         Protocols.HTTP_1_AND_2,
                         session -> new ProtocolDetector(
-                                grpcHandler, context, session, address.options().protocols(), minPingNanos));
+                                grpcHandler,
+                                context,
+                                startupResponder,
+                                session,
+                                address.options().protocols(),
+                                minPingNanos));
             }
 
             @Override
@@ -91,7 +103,6 @@ final class ProtocolDetector extends ByteToMessageDecoder {
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-        context.readGate().hold(ctx.channel());
         deadline.startWhenOpen(context.readGate(), ctx);
     }
 
@@ -111,7 +122,13 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         for (int i = 0; i < prefixLength; i++) {
             if (in.getByte(in.readerIndex() + i) != PREFACE[i]) {
                 markDecided();
-                switchToHttp(ctx);
+                if (context.readGate().isOpen()) {
+                    switchToHttp(ctx);
+                } else {
+                    context.readGate().hold(ctx.channel());
+                    context.readGate().whenOpen(ctx.channel(), () -> switchToHttp(ctx));
+                    startupResponder.add(ctx, /* isHead= */ in.getByte(in.readerIndex()) == 'H');
+                }
                 return;
             }
         }
@@ -125,6 +142,13 @@ final class ProtocolDetector extends ByteToMessageDecoder {
                 context.grpcGate().hold(ctx.channel());
                 context.grpcGate().whenOpen(ctx.channel(), () -> switchToGrpc(ctx));
             }
+        }
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {
+        if (!decided) { // the decoder would keep reading a held connection, without a bound
+            super.channelReadComplete(ctx);
         }
     }
 
@@ -151,6 +175,9 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     }
 
     private void switchToHttp(ChannelHandlerContext ctx) {
+        if (ctx.isRemoved()) {
+            return; // the connection closed, or got the startup response, while waiting
+        }
         if (protocols == ServedProtocols.GRPC) {
             var _ = ctx.close();
             return;

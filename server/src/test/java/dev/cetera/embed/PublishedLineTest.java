@@ -50,8 +50,7 @@ class PublishedLineTest {
         var level = logger.getLevel();
         logger.setLevel(Level.INFO);
         logger.addHandler(handler);
-        // As the server program starts it: an embedded single member listens from the beginning.
-        try (var member = Cetera.start(config, DiskMember::start, _ -> {}, _ -> {})) {
+        try (var member = Cetera.start(config, _ -> {})) {
             member.awaitServing(60_000);
         } finally {
             logger.removeHandler(handler);

@@ -34,7 +34,7 @@ public final class RunningMember implements AutoCloseable {
         if (!(CommandLine.read(allFlags, Map.of()) instanceof CommandLine.Outcome.Run run)) {
             throw new IllegalArgumentException("flags can't be read: " + allFlags);
         }
-        cetera = Cetera.start(run.config(), DiskMember::start, _ -> {}, _ -> {});
+        cetera = Cetera.start(run.config(), _ -> {});
         cetera.serving().get(30, TimeUnit.SECONDS);
         channel = NettyChannelBuilder.forAddress(address()).usePlaintext().build();
     }
