@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -68,7 +69,7 @@ final class FakeMember implements NodeFactory, NodeFactory.RunningMember {
     }
 
     @Override
-    public void lingerForQuorum(long elapsedNanos) {}
+    public void lingerForQuorum(BooleanSupplier hasStreams) {}
 
     @Override
     public void transferLeadership() throws InterruptedException {

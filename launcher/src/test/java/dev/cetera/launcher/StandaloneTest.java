@@ -40,6 +40,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -88,6 +89,29 @@ final class StandaloneTest {
             var health = http.send(httpGet(port, "/health"), BodyHandlers.ofString());
             assertThat(health.statusCode()).isEqualTo(503);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/readyz", "/health"})
+    void readinessPassesOnlyWhileTheClientPortServes(String path) throws Exception {
+        var member = new FakeMember(new CompletableFuture<>());
+        int port = freePort();
+        var config =
+                withClientUrls("http://127.0.0.1:0", "--listen-metrics-urls=http://" + UNUSED_LOOPBACK + ":" + port);
+        var statusesDuringStop = new ArrayList<Integer>();
+        try (var http = HttpClient.newHttpClient();
+                var cetera = startMember(config, member, _ -> {}, _ -> {})) {
+            IntSupplier status = () -> http.sendAsync(httpGet(port, path), BodyHandlers.discarding())
+                    .join()
+                    .statusCode();
+            assertThat(status.getAsInt()).isEqualTo(503);
+            member.ready.complete(null);
+            cetera.awaitServing(60_000);
+            assertThat(status.getAsInt()).isEqualTo(200);
+            // A member transfers its leadership before and after it closes the client port.
+            member.onLeadershipTransfer = () -> statusesDuringStop.add(status.getAsInt());
+        }
+        assertThat(statusesDuringStop).containsExactly(200, 503);
     }
 
     private static int freePort() throws IOException {

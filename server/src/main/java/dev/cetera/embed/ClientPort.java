@@ -48,6 +48,9 @@ final class ClientPort implements AutoCloseable {
     /// proposal timeout.
     private static final long GRACE_MILLIS = 5000;
 
+    /// The time for the last requests of a member that has served throughout its grace period.
+    private static final long MIN_GRACE_MILLIS = 1000;
+
     /// How long after the ports are created an HTTP request still waits for the member, instead of failing over. It
     /// covers a restart and an election at the default timeouts.
     private static final long HTTP_HOLD_MILLIS = 3000;
@@ -200,9 +203,10 @@ final class ClientPort implements AutoCloseable {
 
     /// Rejects new calls, waits for those in progress for at most the grace period, and closes the port.
     ///
-    /// @return whether gRPC clients were still connected
-    boolean drain() throws InterruptedException {
-        return port.drain(GRACE_MILLIS + 2 * config.raft().electionMillis(), this::callsInFlight);
+    /// @param elapsedMillis the part of the grace period that has passed
+    void drain(long elapsedMillis) throws InterruptedException {
+        long remainingMillis = GRACE_MILLIS + 2 * config.raft().electionMillis() - elapsedMillis;
+        port.drain(Math.max(MIN_GRACE_MILLIS, remainingMillis), this::callsInFlight);
     }
 
     /// Returns the number of unary calls and v2 requests that wait for their response.

@@ -41,6 +41,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -250,8 +251,8 @@ final class DiskMember implements NodeFactory.RunningMember {
     }
 
     @Override
-    public void lingerForQuorum(long elapsedNanos) throws InterruptedException {
-        member.lingerForQuorum(elapsedNanos);
+    public void lingerForQuorum(BooleanSupplier hasStreams) throws InterruptedException {
+        member.lingerForQuorum(hasStreams);
     }
 
     @Override

@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -221,7 +222,7 @@ final class MemberServer {
         for (var url : config.addresses().listenMetrics()) {
             var port = HttpListener.bind(eventLoops, listeners.metricsAddress(url), ConnectionTimeouts.DEFAULT);
             metricsListeners.add(port);
-            port.serve(OpsRoutes.forMetricsPort(node, metrics, () -> !servesClients));
+            port.serve(OpsRoutes.forMetricsPort(node, metrics, () -> servesClients));
             LOG.info("listening for metrics on " + url);
         }
     }
@@ -285,8 +286,12 @@ final class MemberServer {
         // Transfer leadership first: disconnected clients fail over immediately, and many of them require a leader.
         transferLeadership();
         long startNanos = System.nanoTime();
-        if (clientListener != null && clientListener.drain() && member != null) {
-            member.lingerForQuorum(System.nanoTime() - startNanos);
+        if (member != null) {
+            member.lingerForQuorum(metrics.grpc::hasOpenStreams);
+        }
+        servesClients = false;
+        if (clientListener != null) {
+            clientListener.drain(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
         }
         // The first transfer may have failed, or this member may have been reelected since.
         transferLeadership();

@@ -13,6 +13,7 @@ import io.grpc.ServerServiceDefinition;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /// Opens or bootstraps a member and starts it. The ports are already bound at that point and hold incoming connections.
@@ -56,7 +57,7 @@ public interface NodeFactory {
         void transferLeadership() throws InterruptedException;
 
         /// See [dev.cetera.node.runtime.LeadershipHandover#lingerForQuorum].
-        void lingerForQuorum(long elapsedNanos) throws InterruptedException;
+        void lingerForQuorum(BooleanSupplier hasStreams) throws InterruptedException;
 
         /// Stops the member. Pending requests fail, and acknowledged writes are on disk. Idempotent.
         void close() throws IOException, InterruptedException;

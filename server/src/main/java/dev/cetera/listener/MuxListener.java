@@ -371,8 +371,7 @@ public final class MuxListener implements AutoCloseable {
     /// are not awaited because they may never end.
     ///
     /// @param callsInFlight supplies the number of in-flight unary calls
-    /// @return whether gRPC clients were still connected
-    public boolean drain(long graceMillis, LongSupplier callsInFlight) throws InterruptedException {
+    public void drain(long graceMillis, LongSupplier callsInFlight) throws InterruptedException {
         servers.forEach(Server::shutdown);
         httpConnections.forEach(GracefulCloseHandler::closeWhenIdle);
         var httpClosed = httpConnections.newCloseFuture();
@@ -388,9 +387,7 @@ public final class MuxListener implements AutoCloseable {
         while (callsInFlight.getAsLong() > 0 && System.nanoTime() < deadline && !httpClosed.await(POLL_MILLIS)) {}
         var _ = httpClosed.await(RESPONSE_FLUSH_MILLIS);
         var _ = grpcClosed.await(hadCalls ? RESPONSE_FLUSH_MILLIS : 0);
-        boolean hadClients = !grpcClosed.isDone();
         close();
-        return hadClients;
     }
 
     @Override

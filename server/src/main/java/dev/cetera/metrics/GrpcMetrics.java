@@ -3,6 +3,7 @@ package dev.cetera.metrics;
 import dev.cetera.metrics.Metrics.Detail;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -55,6 +56,7 @@ public final class GrpcMetrics {
         public final Counter started;
         public final Counter received;
         public final Counter sent;
+        private final boolean streaming;
         private final Counter[] handled = new Counter[CODES.length];
         /// Null if the method is not timed.
         private final @Nullable Histogram handlingSeconds;
@@ -65,6 +67,7 @@ public final class GrpcMetrics {
             var methodName = String.valueOf(method.getBareMethodName());
             var service = String.valueOf(method.getServiceName());
             String[] labels = {"grpc_method", methodName, "grpc_service", service, "grpc_type", type(method)};
+            streaming = method.getType() != MethodDescriptor.MethodType.UNARY;
             started = registry.counter("grpc_server_started_total", "RPCs started.", labels);
             received = registry.counter("grpc_server_msg_received_total", "Messages received.", labels);
             sent = registry.counter("grpc_server_msg_sent_total", "Messages sent.", labels);
@@ -142,6 +145,16 @@ public final class GrpcMetrics {
             throw new IllegalArgumentException(method.getFullMethodName() + " is not registered");
         }
         return counters;
+    }
+
+    /// Returns whether a streaming call has started and not ended.
+    public synchronized boolean hasOpenStreams() {
+        return methods.values().stream()
+                .anyMatch(method -> method.streaming
+                        && Arrays.stream(method.handled)
+                                        .mapToLong(Counter::value)
+                                        .sum()
+                                < method.started.value());
     }
 
     /// Counts a request by the API version that its client reports, which is null if it reports none.

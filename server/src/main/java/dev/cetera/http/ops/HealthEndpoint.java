@@ -27,10 +27,10 @@ final class HealthEndpoint implements HttpRouter.Handler {
 
     private final Node node;
     private final Metrics metrics;
-    private final BooleanSupplier starting;
+    private final BooleanSupplier servesClients;
 
-    HealthEndpoint(Node node, Metrics metrics, BooleanSupplier starting) {
-        this.starting = starting;
+    HealthEndpoint(Node node, Metrics metrics, BooleanSupplier servesClients) {
+        this.servesClients = servesClients;
         this.node = node;
         this.metrics = metrics;
     }
@@ -76,7 +76,7 @@ final class HealthEndpoint implements HttpRouter.Handler {
     }
 
     private Response readSucceeded() {
-        return starting.getAsBoolean() ? unhealthy("STARTING") : healthy();
+        return servesClients.getAsBoolean() ? healthy() : unhealthy("NOT SERVING");
     }
 
     private Response readFailed(String error) {

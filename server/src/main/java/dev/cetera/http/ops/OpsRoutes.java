@@ -16,19 +16,19 @@ public final class OpsRoutes {
 
     /// Returns the routes of `--listen-metrics-urls`.
     ///
-    /// @param starting whether the client port does not serve yet
-    public static HttpRouter forMetricsPort(Node node, Metrics metrics, BooleanSupplier starting) {
-        return new HttpRouter(node::release, ProbeEndpoint.routes(node, metrics, starting))
+    /// @param servesClients whether the client port serves
+    public static HttpRouter forMetricsPort(Node node, Metrics metrics, BooleanSupplier servesClients) {
+        return new HttpRouter(node::release, ProbeEndpoint.routes(node, metrics, servesClients))
                 .with(Map.of(
                         "/health",
-                        new HealthEndpoint(node, metrics, starting),
+                        new HealthEndpoint(node, metrics, servesClients),
                         "/metrics",
                         prometheus(metrics.registry())));
     }
 
     /// Returns the routes of the client port, which include those of [#forMetricsPort].
     public static HttpRouter forClientPort(Node node, Metrics metrics, Consumer<LogLevel> onLogLevelChange) {
-        return forMetricsPort(node, metrics, () -> false)
+        return forMetricsPort(node, metrics, () -> true)
                 .with(Map.of(
                         "/version",
                         VersionEndpoint.forClients(node),

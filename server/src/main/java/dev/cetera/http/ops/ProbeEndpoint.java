@@ -37,7 +37,7 @@ final class ProbeEndpoint implements HttpRouter.Handler {
 
     private final Node node;
     private final Metrics metrics;
-    private final BooleanSupplier starting;
+    private final BooleanSupplier servesClients;
     private final String type;
     private final List<Check> checks;
 
@@ -47,11 +47,11 @@ final class ProbeEndpoint implements HttpRouter.Handler {
     private ProbeEndpoint(
             Node node,
             Metrics metrics,
-            BooleanSupplier starting,
+            BooleanSupplier servesClients,
             String type,
             List<Check> checks,
             boolean isSingleCheck) {
-        this.starting = starting;
+        this.servesClients = servesClients;
         this.node = node;
         this.metrics = metrics;
         this.type = type;
@@ -60,16 +60,16 @@ final class ProbeEndpoint implements HttpRouter.Handler {
     }
 
     /// Returns the routes of both probes and of each of their checks. `/livez` does not depend on other members,
-    /// because restarting this one does not bring them back.
-    static Map<String, HttpRouter.Handler> routes(Node node, Metrics metrics, BooleanSupplier starting) {
+    /// because reservesClients this one does not bring them back.
+    static Map<String, HttpRouter.Handler> routes(Node node, Metrics metrics, BooleanSupplier servesClients) {
         var routes = new HashMap<String, HttpRouter.Handler>();
         Map.of("livez", List.of(Check.SERIALIZABLE_READ), "readyz", List.of(Check.values()))
                 .forEach((type, checks) -> {
-                    routes.put("/" + type, new ProbeEndpoint(node, metrics, starting, type, checks, false));
+                    routes.put("/" + type, new ProbeEndpoint(node, metrics, servesClients, type, checks, false));
                     for (var check : checks) {
                         routes.put(
                                 "/" + type + "/" + check,
-                                new ProbeEndpoint(node, metrics, starting, type, List.of(check), true));
+                                new ProbeEndpoint(node, metrics, servesClients, type, List.of(check), true));
                     }
                 });
         return routes;
@@ -127,7 +127,7 @@ final class ProbeEndpoint implements HttpRouter.Handler {
             case DATA_CORRUPTION -> isCorrupt() ? "alarm activated: CORRUPT" : node.divergence();
             case SERIALIZABLE_READ -> node.health().current().liveness() == Assessment.Verdict.PASS ? null : readError;
             case LINEARIZABLE_READ ->
-                readError == null && starting.getAsBoolean() ? "the member is starting" : readError;
+                readError == null && !servesClients.getAsBoolean() ? "the client port does not serve" : readError;
             case NON_LEARNER -> node.isLearner() ? "not supported for learner" : null;
         };
     }

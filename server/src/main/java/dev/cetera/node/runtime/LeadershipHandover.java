@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 
 /// Transfers leadership before a leader stops, so that the cluster need not wait for an election timeout.
 ///
@@ -69,9 +70,9 @@ public final class LeadershipHandover {
         hasRun = true;
     }
 
-    /// Keeps the quorum of two voters for the rest of the timeout, once the clients are disconnected. They can
-    /// then renew their leases at the other member before the outage. etcd waits as long for open streams.
-    public void lingerForQuorum(long elapsedNanos) throws InterruptedException {
+    /// Keeps the quorum of two voters while clients have open streams, for at most the timeout. They can then renew
+    /// their leases between the two outages of a rolling restart. etcd waits as long for open streams.
+    public void lingerForQuorum(BooleanSupplier hasStreams) throws InterruptedException {
         var voters = state.membership().members().stream()
                 .filter(member -> !member.learner())
                 .map(Member::id)
@@ -79,8 +80,8 @@ public final class LeadershipHandover {
         if (voters.size() != 2 || !voters.contains(state.memberId())) {
             return;
         }
-        long endNanos = time.nanos() + timeoutNanos - elapsedNanos;
-        while (successor().isPresent() && time.nanos() - endNanos < 0) {
+        long endNanos = time.nanos() + timeoutNanos;
+        while (hasStreams.getAsBoolean() && successor().isPresent() && time.nanos() - endNanos < 0) {
             Thread.sleep(POLL_MILLIS);
         }
     }

@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 
 /// A running member: an [Engine] with a thread per loop, a scheduler, and workers for long operations.
 ///
@@ -225,8 +226,8 @@ public final class MemberRuntime implements AutoCloseable {
     }
 
     /// See [LeadershipHandover#lingerForQuorum].
-    public void lingerForQuorum(long elapsedNanos) throws InterruptedException {
-        leadershipHandover.lingerForQuorum(elapsedNanos);
+    public void lingerForQuorum(BooleanSupplier hasStreams) throws InterruptedException {
+        leadershipHandover.lingerForQuorum(hasStreams);
     }
 
     /// Fails pending requests, stops the loops, commits all applied changes and closes the files.

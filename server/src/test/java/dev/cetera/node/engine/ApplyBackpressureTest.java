@@ -111,7 +111,7 @@ class ApplyBackpressureTest {
 
     private Response get(TestMember member, String path, String query) throws Exception {
         var responses = new ArrayList<Response>();
-        OpsRoutes.forMetricsPort(member.node(), new Metrics(Metrics.Detail.BASIC), () -> false)
+        OpsRoutes.forMetricsPort(member.node(), new Metrics(Metrics.Detail.BASIC), () -> true)
                 .serve(new Request("GET", path, query, new DefaultHttpHeaders(), ByteString.EMPTY), responses::add);
         cluster.advanceTime(8_000);
         return responses.getFirst();

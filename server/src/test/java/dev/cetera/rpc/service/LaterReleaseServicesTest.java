@@ -100,7 +100,7 @@ class LaterReleaseServicesTest {
 
     private String get(String path) throws Exception {
         var response = new CompletableFuture<Response>();
-        OpsRoutes.forMetricsPort(server.node, server.metrics, () -> false)
+        OpsRoutes.forMetricsPort(server.node, server.metrics, () -> true)
                 .serve(new Request("GET", path, "", EmptyHttpHeaders.INSTANCE, ByteString.EMPTY), response::complete);
         return response.get(1, TimeUnit.MINUTES).body().toStringUtf8();
     }
