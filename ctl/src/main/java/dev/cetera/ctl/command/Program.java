@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 ///
 /// @param release the release whose output is the default
 public record Program(Command<Session> root, Version release) {
-    private static final String ETCDCTL = "etcdctl";
+    private static final String ETCDCTL = Session.ETCDCTL;
     private static final String ETCDUTL = "etcdutl";
 
     public static Program of(Map<String, String> environment) {

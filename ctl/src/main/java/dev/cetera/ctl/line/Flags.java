@@ -36,6 +36,11 @@ public final class Flags {
         return setOnCommandLine.contains(name);
     }
 
+    /// Returns whether the flag was set on the command line or by its variable.
+    public boolean hasValue(String name) {
+        return values.containsKey(name);
+    }
+
     /// Returns whether the command line may set the flag.
     public boolean accepts(String name) {
         return flagsByName.containsKey(name);

@@ -40,6 +40,9 @@ import org.jspecify.annotations.Nullable;
 /// The context of one command invocation: its arguments, flags, terminal and connections. The connections close with
 /// the session. Confined to the thread that runs the command.
 public final class Session implements AutoCloseable {
+    /// The name under which commands have the defaults of etcdctl.
+    public static final String ETCDCTL = "etcdctl";
+
     /// The error messages that indicate that no member responded.
     private static final List<String> NO_RESPONSE_ERRORS = List.of("context deadline exceeded", "unhealthy cluster");
 
@@ -112,6 +115,15 @@ public final class Session implements AutoCloseable {
     /// Returns the timeout for short commands.
     public Duration timeout() {
         return flags().duration("command-timeout");
+    }
+
+    /// Returns the timeout of a call for which etcdctl has none. Under that name it is null, unless the user gave one.
+    public @Nullable Duration optionalTimeout(Duration timeout) {
+        return waitsAsEtcdctl() ? null : timeout;
+    }
+
+    private boolean waitsAsEtcdctl() {
+        return line.command().root().name().equals(ETCDCTL) && !flags().hasValue("command-timeout");
     }
 
     public Format format() throws CommandException {
@@ -250,8 +262,11 @@ public final class Session implements AutoCloseable {
     }
 
     /// Like [#client()], but waits a limited time for a connection. For operations that would otherwise wait
-    /// indefinitely.
+    /// indefinitely, as they still do where [#optionalTimeout] is null.
     public Client connectedClient() throws CommandException, IOException {
+        if (waitsAsEtcdctl()) {
+            return client();
+        }
         var dialTimeout = flags().duration("dial-timeout");
         var connectTimeout = dialTimeout.compareTo(timeout()) > 0 ? dialTimeout : timeout();
         return client(target(), destination -> destination.connectedClient(connectTimeout));
@@ -309,6 +324,16 @@ public final class Session implements AutoCloseable {
     /// Makes a non-idempotent call, which is retried only if it was not sent.
     public <Q, A> A callOnce(MethodDescriptor<Q, A> method, Q request) throws CommandException, IOException {
         return call(method, request, RetryPolicy.IF_NOT_SENT, timeout(), ExitCode.ERROR);
+    }
+
+    /// As [#callIdempotent], with an [#optionalTimeout].
+    public <Q, A> A awaitIdempotent(MethodDescriptor<Q, A> method, Q request) throws CommandException, IOException {
+        return call(method, request, RetryPolicy.ALWAYS, optionalTimeout(timeout()), ExitCode.ERROR);
+    }
+
+    /// As [#callOnce], with an [#optionalTimeout].
+    public <Q, A> A awaitOnce(MethodDescriptor<Q, A> method, Q request) throws CommandException, IOException {
+        return call(method, request, RetryPolicy.IF_NOT_SENT, optionalTimeout(timeout()), ExitCode.ERROR);
     }
 
     /// Makes a call with the given timeout, or none if it is null.

@@ -50,7 +50,7 @@ public final class RoleCommands {
         session.require(session.args().size() == 1, "role add command requires role name as its argument.");
         var name = session.arg(0);
         var request = AuthRoleAddRequest.newBuilder().setName(name).build();
-        var response = session.callOnce(AuthGrpc.getRoleAddMethod(), request);
+        var response = session.awaitOnce(AuthGrpc.getRoleAddMethod(), request);
         session.print(Printable.ofHeader(response, response.getHeader(), "Role " + name + " created"));
     }
 
@@ -58,7 +58,7 @@ public final class RoleCommands {
         session.require(session.args().size() == 1, "role delete command requires role name as its argument.");
         var name = session.arg(0);
         var request = AuthRoleDeleteRequest.newBuilder().setRole(name).build();
-        var response = session.callOnce(AuthGrpc.getRoleDeleteMethod(), request);
+        var response = session.awaitOnce(AuthGrpc.getRoleDeleteMethod(), request);
         session.print(Printable.ofHeader(response, response.getHeader(), "Role " + name + " deleted"));
     }
 
@@ -66,13 +66,13 @@ public final class RoleCommands {
         session.require(session.args().size() == 1, "role get command requires role name as its argument.");
         var name = session.arg(0);
         var request = AuthRoleGetRequest.newBuilder().setRole(name).build();
-        session.print(AuthPrinter.role(name, session.callIdempotent(AuthGrpc.getRoleGetMethod(), request)));
+        session.print(AuthPrinter.role(name, session.awaitIdempotent(AuthGrpc.getRoleGetMethod(), request)));
     }
 
     private static void list(Session session) throws CommandException, IOException {
         session.require(session.args().isEmpty(), "role list command requires no arguments.");
         session.print(AuthPrinter.roles(
-                session.callIdempotent(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance())));
+                session.awaitIdempotent(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance())));
     }
 
     private static void grant(Session session) throws CommandException, IOException {
@@ -89,7 +89,7 @@ public final class RoleCommands {
                         .setKey(range.key())
                         .setRangeEnd(range.end()))
                 .build();
-        var response = session.callOnce(AuthGrpc.getRoleGrantPermissionMethod(), request);
+        var response = session.awaitOnce(AuthGrpc.getRoleGrantPermissionMethod(), request);
         session.print(Printable.ofHeader(response, response.getHeader(), "Role " + session.arg(0) + " updated"));
     }
 
@@ -113,7 +113,7 @@ public final class RoleCommands {
                 .setKey(range.key())
                 .setRangeEnd(range.end())
                 .build();
-        var response = session.callOnce(AuthGrpc.getRoleRevokePermissionMethod(), request);
+        var response = session.awaitOnce(AuthGrpc.getRoleRevokePermissionMethod(), request);
         var key = session.arg(1);
         var description = range.end().isEmpty()
                 ? "key " + key

@@ -84,7 +84,7 @@ public final class UserCommands {
             session.require(colon != 0, "empty user name is not allowed.");
             request.setName(name.substring(0, colon)).setPassword(name.substring(colon + 1));
         }
-        var response = session.callOnce(AuthGrpc.getUserAddMethod(), request.build());
+        var response = session.awaitOnce(AuthGrpc.getUserAddMethod(), request.build());
         session.print(Printable.ofHeader(response, response.getHeader(), "User " + request.getName() + " created"));
     }
 
@@ -98,7 +98,7 @@ public final class UserCommands {
         session.require(session.args().size() == 1, "user delete command requires user name as its argument.");
         var name = session.arg(0);
         var request = AuthUserDeleteRequest.newBuilder().setName(name).build();
-        var response = session.callOnce(AuthGrpc.getUserDeleteMethod(), request);
+        var response = session.awaitOnce(AuthGrpc.getUserDeleteMethod(), request);
         session.print(Printable.ofHeader(response, response.getHeader(), "User " + name + " deleted"));
     }
 
@@ -106,7 +106,7 @@ public final class UserCommands {
         session.require(session.args().size() == 1, "user get command requires user name as its argument.");
         var name = session.arg(0);
         var request = AuthUserGetRequest.newBuilder().setName(name).build();
-        var response = session.callIdempotent(AuthGrpc.getUserGetMethod(), request);
+        var response = session.awaitIdempotent(AuthGrpc.getUserGetMethod(), request);
         if (!session.flags().isTrue("detail")) {
             session.print(AuthPrinter.user(name, response));
             return;
@@ -115,14 +115,14 @@ public final class UserCommands {
         for (var role : response.getRolesList()) {
             session.println("");
             var roleRequest = AuthRoleGetRequest.newBuilder().setRole(role).build();
-            session.print(AuthPrinter.role(role, session.callIdempotent(AuthGrpc.getRoleGetMethod(), roleRequest)));
+            session.print(AuthPrinter.role(role, session.awaitIdempotent(AuthGrpc.getRoleGetMethod(), roleRequest)));
         }
     }
 
     private static void list(Session session) throws CommandException, IOException {
         session.require(session.args().isEmpty(), "user list command requires no arguments.");
         session.print(AuthPrinter.users(
-                session.callIdempotent(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance())));
+                session.awaitIdempotent(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance())));
     }
 
     private static void changePassword(Session session) throws CommandException, IOException {
@@ -132,7 +132,7 @@ public final class UserCommands {
                 .setName(name)
                 .setPassword(readPassword(session, name))
                 .build();
-        var response = session.callOnce(AuthGrpc.getUserChangePasswordMethod(), request);
+        var response = session.awaitOnce(AuthGrpc.getUserChangePasswordMethod(), request);
         session.print(Printable.ofHeader(response, response.getHeader(), "Password updated"));
     }
 
@@ -143,7 +143,7 @@ public final class UserCommands {
                 .setUser(session.arg(0))
                 .setRole(session.arg(1))
                 .build();
-        var response = session.callOnce(AuthGrpc.getUserGrantRoleMethod(), request);
+        var response = session.awaitOnce(AuthGrpc.getUserGrantRoleMethod(), request);
         var text = "Role " + session.arg(1) + " is granted to user " + session.arg(0);
         session.print(Printable.ofHeader(response, response.getHeader(), text));
     }
@@ -155,7 +155,7 @@ public final class UserCommands {
                 .setName(session.arg(0))
                 .setRole(session.arg(1))
                 .build();
-        var response = session.callOnce(AuthGrpc.getUserRevokeRoleMethod(), request);
+        var response = session.awaitOnce(AuthGrpc.getUserRevokeRoleMethod(), request);
         var text = "Role " + session.arg(1) + " is revoked from user " + session.arg(0);
         session.print(Printable.ofHeader(response, response.getHeader(), text));
     }

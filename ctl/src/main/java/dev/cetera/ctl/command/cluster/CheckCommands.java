@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /// The `check` commands, which measure a cluster's write performance and its memory use for a given amount of data.
 public final class CheckCommands {
@@ -91,7 +92,7 @@ public final class CheckCommands {
 
     private static void performance(Session session) throws CommandException, IOException, InterruptedException {
         var load = loadFlag(session);
-        var prefix = requireEmptyPrefix(session, "first.");
+        var prefix = requireEmptyPrefix(session, Duration.ofSeconds(DURATION_SECONDS), "first.");
         var latencySamples = new LatencySamples();
         var loadGenerator = newLoadGenerator(session, load, prefix, 256, 1024, latencySamples);
         long startNanos = System.nanoTime();
@@ -115,7 +116,7 @@ public final class CheckCommands {
             clock.join();
         }
         var summary = latencySamples.summary(System.nanoTime() - startNanos);
-        cleanUp(session, prefix);
+        cleanUp(session, prefix, CLEANUP_TIMEOUT);
         printVerdict(session, load, summary);
     }
 
@@ -155,7 +156,8 @@ public final class CheckCommands {
 
     private static void dataScale(Session session) throws CommandException, IOException, InterruptedException {
         var load = loadFlag(session);
-        var prefix = requireEmptyPrefix(session, "first");
+        var prefix =
+                requireEmptyPrefix(session, session.optionalTimeout(Duration.ofSeconds(DURATION_SECONDS)), "first");
         var latencySamples = new LatencySamples();
         double bytesBefore = residentBytes(session, "before");
         session.println("Start data scale check for work load [" + load.keyCount()
@@ -166,7 +168,7 @@ public final class CheckCommands {
             loadGenerator.runUnthrottled(load.keyCount(), () -> bar.add(1));
         }
         double bytesAfter = residentBytes(session, "after");
-        cleanUp(session, prefix);
+        cleanUp(session, prefix, session.optionalTimeout(CLEANUP_TIMEOUT));
         var summary = latencySamples.summary(1);
         if (!summary.errors().isEmpty()) {
             printErrors(session, summary);
@@ -194,7 +196,7 @@ public final class CheckCommands {
     }
 
     /// Returns the prefix after checking that it has no keys, which the final cleanup would otherwise delete.
-    private static ByteString requireEmptyPrefix(Session session, String messageSuffix)
+    private static ByteString requireEmptyPrefix(Session session, @Nullable Duration timeout, String messageSuffix)
             throws CommandException, IOException {
         var prefix = session.flags().text("prefix");
         var bytes = Session.bytes(session.flags().rawText("prefix"));
@@ -203,12 +205,7 @@ public final class CheckCommands {
                 .setRangeEnd(RangeEnds.prefixEnd(bytes))
                 .setLimit(1)
                 .build();
-        var response = session.call(
-                KVGrpc.getRangeMethod(),
-                request,
-                RetryPolicy.ALWAYS,
-                Duration.ofSeconds(DURATION_SECONDS),
-                ExitCode.ERROR);
+        var response = session.call(KVGrpc.getRangeMethod(), request, RetryPolicy.ALWAYS, timeout, ExitCode.ERROR);
         if (response.getKvsCount() > 0) {
             throw new CommandException(
                     ExitCode.INVALID_INPUT,
@@ -245,13 +242,14 @@ public final class CheckCommands {
     }
 
     /// Deletes the written keys, then compacts and defragments if requested.
-    private static void cleanUp(Session session, ByteString prefix) throws CommandException, IOException {
+    private static void cleanUp(Session session, ByteString prefix, @Nullable Duration timeout)
+            throws CommandException, IOException {
         var delete = DeleteRangeRequest.newBuilder()
                 .setKey(startKey(prefix))
                 .setRangeEnd(RangeEnds.prefixEnd(prefix))
                 .build();
-        var response = session.call(
-                KVGrpc.getDeleteRangeMethod(), delete, RetryPolicy.IF_NOT_SENT, CLEANUP_TIMEOUT, ExitCode.ERROR);
+        var response =
+                session.call(KVGrpc.getDeleteRangeMethod(), delete, RetryPolicy.IF_NOT_SENT, timeout, ExitCode.ERROR);
         if (session.flags().isTrue("auto-compact")) {
             compact(session, response.getHeader().getRevision());
         }

@@ -64,7 +64,7 @@ public final class ElectCommand {
             var request = RangeRequest.newBuilder()
                     .setKey(ByteString.copyFrom(leadership.key().buffer()))
                     .build();
-            session.print(KeyPrinter.range(session.callIdempotent(KVGrpc.getRangeMethod(), request)));
+            session.print(KeyPrinter.range(session.awaitIdempotent(KVGrpc.getRangeMethod(), request)));
             switch (InterruptibleWait.untilSignalOr(leaseSession.lost())) {
                 case SIGNAL -> leadership.resign();
                 case COMPLETED -> throw new CommandException(ExitCode.ERROR, "elect: session expired");

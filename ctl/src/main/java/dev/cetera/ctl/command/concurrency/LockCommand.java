@@ -71,7 +71,7 @@ public final class LockCommand {
         var request = RangeRequest.newBuilder()
                 .setKey(com.google.protobuf.ByteString.copyFrom(lock.key().buffer()))
                 .build();
-        var response = session.callIdempotent(KVGrpc.getRangeMethod(), request);
+        var response = session.awaitIdempotent(KVGrpc.getRangeMethod(), request);
         if (response.getKvsCount() == 0) {
             throw new CommandException(ExitCode.ERROR, "lock lost on init");
         }
