@@ -24,8 +24,7 @@ public final class StartupResponse {
 
     private StartupResponse() {}
 
-    /// Returns whether a connection that begins with these bytes is closed without a response: one with TLS or HTTP/2.
-    /// gRPC for Java reports a closed connection as `UNAVAILABLE`, but an HTTP/1 response as `INTERNAL`.
+    /// Returns whether a connection that begins with these bytes never gets this response: one with TLS or HTTP/2.
     public static boolean isOmittedFor(byte[] requestPrefix) {
         return (requestPrefix.length > 0 && requestPrefix[0] == TLS_HANDSHAKE)
                 || new String(requestPrefix, StandardCharsets.US_ASCII).startsWith("PRI ");

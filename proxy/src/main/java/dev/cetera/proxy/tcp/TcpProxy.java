@@ -27,6 +27,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /// The gateway: forwards each TCP connection to one member that serves. It does not change the bytes, so TLS runs
 /// between the client and the member. Thread-safe.
@@ -37,6 +39,9 @@ public final class TcpProxy implements AutoCloseable {
 
     /// A client that sends more before the member's first byte stays with that member.
     private static final int MAX_REPLAY_BYTES = 8 << 10;
+
+    /// A member that has not responded to a handshake after this time is probably starting.
+    private static final long HANDSHAKE_MILLIS = 1000;
 
     private final EndpointSelector selector;
     private final int endpointCount;
@@ -56,7 +61,7 @@ public final class TcpProxy implements AutoCloseable {
     public TcpProxy(EventLoops eventLoops, InetSocketAddress address, List<Endpoint> endpoints, Duration retryDelay)
             throws BindFailure {
         this.retryDelay = retryDelay;
-        endpointCount = endpoints.size();
+        endpointCount = (int) endpoints.stream().map(Endpoint::url).distinct().count();
         selector = new EndpointSelector(endpoints, retryDelay, System::nanoTime, new Random());
         dialer = Dialer.withSystemResolver(eventLoops, ClientTls.withoutFiles(), DIAL_TIMEOUT);
         var bootstrap = new ServerBootstrap()
@@ -107,6 +112,9 @@ public final class TcpProxy implements AutoCloseable {
         private boolean relaying;
         private boolean replayable = true;
 
+        /// The last endpoint that has held the handshake. The client waits there if all later ones are down.
+        private @Nullable PeerUrl silentUrl;
+
         ConnectHandler(Channel client) {
             this.client = client;
         }
@@ -132,7 +140,7 @@ public final class TcpProxy implements AutoCloseable {
         }
 
         private void dialNext() {
-            var url = selector.next(triedUrls);
+            var url = triedUrls.size() == endpointCount ? silentUrl : selector.next(triedUrls);
             if (url == null || client.eventLoop().isShuttingDown()) {
                 var _ = client.close();
                 return;
@@ -183,9 +191,24 @@ public final class TcpProxy implements AutoCloseable {
             return true;
         }
 
-        /// Recognizes a starting member, which has processed nothing: it sends the [StartupResponse], or closes the
-        /// connection instead of responding to a TLS handshake or the HTTP/2 preface.
+        /// Recognizes a starting member, which has processed nothing: it sends the [StartupResponse], or holds a
+        /// TLS or HTTP/2 handshake. Earlier versions close the connection instead of holding it.
         private final class FirstResponseHandler extends ChannelInboundHandlerAdapter {
+            @Override
+            public void channelActive(ChannelHandlerContext ctx) {
+                var _ = ctx.executor().schedule(() -> failOverIfSilent(ctx), HANDSHAKE_MILLIS, TimeUnit.MILLISECONDS);
+                ctx.fireChannelActive();
+            }
+
+            private void failOverIfSilent(ChannelHandlerContext ctx) {
+                if (!ctx.isRemoved() && ctx.channel().isActive() && Handshakes.isHandshakeOnly(replayBuffer)) {
+                    silentUrl = triedUrls.getLast();
+                    if (failOver(ctx.channel())) {
+                        ctx.pipeline().remove(this);
+                    }
+                }
+            }
+
             @Override
             public void channelRead(ChannelHandlerContext ctx, Object message) {
                 var bytes = (ByteBuf) message;
