@@ -1,0 +1,146 @@
+package dev.cetera.lab.interop;
+
+import static dev.cetera.lab.cluster.Cluster.WAIT_TIMEOUT;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
+import dev.cetera.api.etcdserverpb.LeaseGrpc;
+import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
+import dev.cetera.client.Client;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.ClusterTls;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Processes;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.testkit.TestScope;
+import io.grpc.CallOptions;
+import io.grpc.StatusException;
+import io.grpc.stub.ClientCalls;
+import io.netty.handler.codec.http2.Http2FrameTypes;
+import io.netty.handler.ssl.JdkSslContext;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.FutureTask;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// What clients see of a member that starts or stops, with etcd as the control.
+@Tag("interop")
+@Timeout(300)
+class RestartInteropTest {
+    private static final String PREFACE_AND_SETTINGS = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0";
+
+    @RegisterExtension
+    final TestScope scope = new TestScope();
+
+    private static Program program(String name) {
+        return name.equals("cetera") ? Program.underTestWithoutTraining() : Program.named(name);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "etcd-3.7, false, false",
+        "etcd-3.7, true, false",
+        "cetera, false, false",
+        "cetera, true, false",
+        "cetera, false, true"
+    })
+    void aStartingMemberHoldsAGrpcConnectionAndThenServesIt(String name, boolean tls, boolean autopilot)
+            throws Exception {
+        var directory = scope.directory();
+        var flags = autopilot ? new String[] {"--autopilot"} : new String[0];
+        var cluster = scope.closing(
+                tls
+                        ? Cluster.withTls(ClusterTls.generateEc(directory), directory, 2, flags)
+                        : Cluster.of(directory, 2, flags));
+        var socket = scope.closing(connect(cluster, launchWithoutQuorum(cluster, name)));
+        var lengthAndType = new FutureTask<>(() -> {
+            socket.getOutputStream().write(PREFACE_AND_SETTINGS.getBytes(US_ASCII));
+            return socket.getInputStream().readNBytes(4);
+        });
+        Thread.ofVirtual().start(lengthAndType);
+
+        cluster.member(1).launch(program(name));
+
+        assertThat(lengthAndType.get()).hasSize(4).endsWith(Http2FrameTypes.SETTINGS);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"etcd-3.7", "cetera"})
+    void clientsWithAnotherEndpointDoNotWaitForAStartingMember(String name) throws Exception {
+        var starting = launchWithoutQuorum(scope.closing(Cluster.of(scope.directory(), 2)), name);
+        var serving = scope.closing(Member.create(scope.directory(), "serving")).start(program(name));
+
+        // Both programs add the endpoints of a repeated flag.
+        var secondEndpoint = "--endpoints=" + serving.endpoint();
+        assertThat(new Etcdctl(starting, scope.directory()).runOk(secondEndpoint, "put", "go", "v"))
+                .isEqualTo("OK");
+        assertThat(Ceteractl.forMember(starting).withFlags(secondEndpoint).runOk("put java v"))
+                .startsWith("OK");
+        try (var client = Client.connect(starting.endpoint(), serving.endpoint())) {
+            for (var key : List.of("go", "java")) {
+                assertThat(client.kv().get(key).count()).isOne();
+            }
+        }
+    }
+
+    /// The member stays for 7 s. A slow machine can only lengthen that.
+    @ParameterizedTest
+    @ValueSource(strings = {"etcd-3.7", "cetera"})
+    void oneOfTwoVotersRenewsLeasesWhileItStops(String name) throws Exception {
+        var cluster = scope.closing(Cluster.of(scope.directory(), 2)).start(List.of(program(name), program(name)));
+        var member = cluster.membersExcept(cluster.leader()).getFirst();
+        var connection = cluster.connection(member);
+        var lease = connection
+                .lease(WAIT_TIMEOUT)
+                .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build());
+        var renewal = LeaseKeepAliveRequest.newBuilder().setID(lease.getID()).build();
+        var stream = ClientCalls.blockingBidiStreamingCall(
+                connection.channel(), LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT);
+        assertThat(stream.write(renewal)).isTrue();
+        assertThat(stream.read().getTTL()).isEqualTo(600);
+
+        long startNanos = System.nanoTime();
+        ProcessHandle.of(member.pid()).orElseThrow().destroy();
+
+        assertThatThrownBy(() -> {
+                    while (stream.write(renewal)) {
+                        assertThat(stream.read().getTTL()).isEqualTo(600);
+                    }
+                    var _ = stream.read();
+                })
+                .isInstanceOf(StatusException.class);
+        assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(Duration.ofSeconds(6));
+    }
+
+    private static Member launchWithoutQuorum(Cluster cluster, String name) throws IOException {
+        var member = cluster.member(0);
+        cluster.member(1).releasePorts();
+        member.launch(program(name));
+        Processes.awaitListening(member.name(), member.advertisedClientPort());
+        return member;
+    }
+
+    private static Socket connect(Cluster cluster, Member member) throws IOException {
+        var tls = cluster.tls();
+        if (tls == null) {
+            return new Socket(InetAddress.getLoopbackAddress(), member.advertisedClientPort());
+        }
+        var factory = ((JdkSslContext) tls.forGrpc()).context().getSocketFactory();
+        var socket = (SSLSocket) factory.createSocket(InetAddress.getLoopbackAddress(), member.advertisedClientPort());
+        var parameters = socket.getSSLParameters();
+        parameters.setApplicationProtocols(new String[] {"h2"});
+        socket.setSSLParameters(parameters);
+        return socket;
+    }
+}
