@@ -59,9 +59,8 @@ final class TrainingRun {
 
     /// Runs the training commands.
     ///
-    /// @param arguments the cache (`ctl` or `ctl-small`), the certificate directory, and a member's addresses
-    without
-    ///     addresses without and with mutual TLS
+    /// @param arguments the name of the cache, the certificate directory, and a member's addresses
+    ///     without and with mutual TLS
     static void main(String[] arguments) {
         var directory = Path.of(arguments[1]);
         var endpoint = "--endpoints=" + arguments[2];

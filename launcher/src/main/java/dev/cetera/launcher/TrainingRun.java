@@ -3,7 +3,6 @@ package dev.cetera.launcher;
 import dev.cetera.crypto.NativeCrypto;
 import dev.cetera.embed.Cetera;
 import dev.cetera.embed.MemberBuilder;
-import dev.cetera.tls.ServerNames;
 import dev.cetera.training.TrainingCertificates;
 import java.io.IOException;
 import java.io.InputStream;
@@ -34,6 +33,7 @@ final class TrainingRun {
     private static final int POLL_MILLIS = 20;
     private static final int EXIT_FAILED = 1;
     private static final int CLUSTER_SIZE = 3;
+    private static final String SUCCESS = "200 OK";
 
     /// Longer than the default, because a thread of the training waits for each compilation.
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(4);
@@ -182,6 +182,19 @@ final class TrainingRun {
         expect("\"created\"", post("watch", "{\"create_request\":{\"key\":\"a2V5\",\"start_revision\":1}}"));
         expect("etcd_server_has_leader", send("GET /metrics HTTP/1.1", ""));
         expect("etcdserver", send("GET /version HTTP/1.1", ""));
+        expect("ok", send("GET /readyz HTTP/1.1", ""));
+        logIn();
+    }
+
+    /// Makes one request with a password, and leaves no user behind.
+    private void logIn() throws IOException {
+        var credentials = "{\"name\":\"root\",\"password\":\"secret\"}";
+        expect(SUCCESS, post("auth/user/add", credentials));
+        expect(SUCCESS, post("auth/user/grant", "{\"user\":\"root\",\"role\":\"root\"}"));
+        expect(SUCCESS, post("auth/enable", "{}"));
+        var token = post("auth/authenticate", credentials).replaceAll("(?s).*\"token\":\"([^\"]+)\".*", "$1");
+        expect(SUCCESS, send("POST /v3/auth/disable HTTP/1.1\r\nAuthorization: " + token, "{}"));
+        expect(SUCCESS, post("auth/user/delete", "{\"name\":\"root\"}"));
     }
 
     private String post(String method, String json) throws IOException {
