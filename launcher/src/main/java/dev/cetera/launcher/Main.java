@@ -13,6 +13,7 @@ import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.disk.StandardStream;
 import dev.cetera.embed.Cetera;
+import dev.cetera.embed.ClientSockets;
 import dev.cetera.embed.NodeFactory;
 import dev.cetera.embed.Standalone;
 import dev.cetera.heap.HeapPlan;
@@ -174,14 +175,16 @@ public final class Main {
         }
         logBanner(config, release);
         notes.stream().filter(note -> note.phase() == Phase.AFTER_BANNER).forEach(Main::log);
-        CryptoSetup.forMember(config);
-        try {
+        try (var sockets = new ClientSockets(config)) {
             if (V2ProxyStep.isProxy(config)) {
+                CryptoSetup.forMember(config);
                 return serveProxy(config, systemd);
             }
+            sockets.tryListen();
+            CryptoSetup.forMember(config);
             // Before the signal handlers are installed, so that a signal ends the wait for other members.
-            var discovered = Standalone.discover(config);
-            return serve(discovered, logSetup.withReleaseLogFormat(factory, logs), logs, systemd);
+            var discovered = Standalone.discover(config, sockets);
+            return serve(discovered, sockets, logSetup.withReleaseLogFormat(factory, logs), logs, systemd);
         } catch (IOException e) {
             if (e instanceof ClusterFullException && V2ProxyStep.isFallback(config)) {
                 LOG.notice("discovery cluster full, falling back to proxy");
@@ -197,7 +200,7 @@ public final class Main {
         }
     }
 
-    private int serve(Config config, NodeFactory nodeFactory, Logs logs, SystemdNotifier systemd)
+    private int serve(Config config, ClientSockets sockets, NodeFactory nodeFactory, Logs logs, SystemdNotifier systemd)
             throws InterruptedException {
         boolean _ = GrpcTcpMetrics.disable();
         var signalExitCode = new CompletableFuture<Integer>();
@@ -214,7 +217,7 @@ public final class Main {
         });
         int code;
         do {
-            code = serveOnce(config, nodeFactory, logs, systemd, signalExitCode);
+            code = serveOnce(config, sockets, nodeFactory, logs, systemd, signalExitCode);
         } while (code == RESTART);
         return code > EXIT_BY_SIGNAL && ProcessHandle.current().pid() == 1 ? 0 : code;
     }
@@ -231,6 +234,7 @@ public final class Main {
 
     private int serveOnce(
             Config config,
+            ClientSockets sockets,
             NodeFactory nodeFactory,
             Logs logs,
             SystemdNotifier systemd,
@@ -243,6 +247,7 @@ public final class Main {
         try {
             cetera = Standalone.start(
                     config,
+                    sockets,
                     nodeFactory,
                     logs::setLevel,
                     cause -> exitFuture.complete(exitCode(config, cause)),

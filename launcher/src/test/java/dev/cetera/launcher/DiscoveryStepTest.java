@@ -9,6 +9,7 @@ import dev.cetera.client.Tls;
 import dev.cetera.config.Config;
 import dev.cetera.discovery.ClusterFullException;
 import dev.cetera.embed.Cetera;
+import dev.cetera.embed.ClientSockets;
 import dev.cetera.embed.RunningMember;
 import dev.cetera.embed.Standalone;
 import dev.cetera.testkit.Await;
@@ -195,8 +196,10 @@ class DiscoveryStepTest {
                             "--discovery-password=secret"));
 
             assertFails(config.toBuilder().set("discovery-password", "wrong").build(), "authentication failed");
-            assertThat(Standalone.discover(config).bootstrap())
-                    .isEqualTo(new Config.Bootstrap("a=http://127.0.0.1:0", "t"));
+            try (var sockets = new ClientSockets(config)) {
+                assertThat(Standalone.discover(config, sockets).bootstrap())
+                        .isEqualTo(new Config.Bootstrap("a=http://127.0.0.1:0", "t"));
+            }
         }
     }
 

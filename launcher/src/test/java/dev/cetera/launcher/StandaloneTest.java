@@ -348,8 +348,12 @@ final class StandaloneTest {
                 "--initial-cluster=s1=" + peerUrl + ",s2=http://" + UNUSED_LOOPBACK + ":" + freePort());
         var cancelled = new AtomicBoolean();
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            var startFuture = threads.submit(() -> Standalone.start(
-                    config, new FakeMember(new CompletableFuture<>()), _ -> {}, _ -> {}, cancelled::get));
+            var startFuture = threads.submit(() -> {
+                try (var sockets = new ClientSockets(config)) {
+                    var member = new FakeMember(new CompletableFuture<>());
+                    return Standalone.start(config, sockets, member, _ -> {}, _ -> {}, cancelled::get);
+                }
+            });
             try {
                 Await.await("the port listens", Duration.ofSeconds(60), () -> {
                     send(port, "").close();
@@ -424,6 +428,8 @@ final class StandaloneTest {
     private static Cetera startMember(
             Config config, NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> onExit)
             throws IOException {
-        return Standalone.start(config, factory, logLevel, onExit, () -> false);
+        try (var sockets = new ClientSockets(config)) {
+            return Standalone.start(config, sockets, factory, logLevel, onExit, () -> false);
+        }
     }
 }

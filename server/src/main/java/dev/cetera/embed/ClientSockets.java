@@ -45,7 +45,7 @@ public final class ClientSockets implements AutoCloseable {
     }
 
     /// Like [#listen], but leaves a failure to its next call.
-    void tryListen() {
+    public void tryListen() {
         try {
             listen();
         } catch (BindFailure _) {

@@ -1,7 +1,6 @@
 package dev.cetera.embed;
 
 import dev.cetera.config.Config;
-import dev.cetera.discovery.Discovery;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.spi.CatchUpProgress;
@@ -32,16 +31,6 @@ public final class Standalone {
         return DiscoveryStep.run(config, sockets);
     }
 
-    /// As [#discover(Config, ClientSockets)], but closes the connections of the clients that have waited.
-    public static Config discover(Config config) throws IOException {
-        if (!Discovery.isConfigured(config)) {
-            return config;
-        }
-        try (var sockets = new ClientSockets(config)) {
-            return discover(config, sockets);
-        }
-    }
-
     /// The [NodeFactory] of a member on the real file system.
     public static NodeFactory.RunningMember openMember(
             Config config, Metrics metrics, NodeFactory.PeerAccess peerAccess, Consumer<Throwable> onFatal)
@@ -69,19 +58,6 @@ public final class Standalone {
             BooleanSupplier cancelled)
             throws IOException {
         return Cetera.start(config, sockets, factory, onLogLevelChange, onFatal, cancelled);
-    }
-
-    /// Starts a member whose client ports do not listen yet.
-    public static Cetera start(
-            Config config,
-            NodeFactory factory,
-            Consumer<LogLevel> onLogLevelChange,
-            Consumer<Throwable> onFatal,
-            BooleanSupplier cancelled)
-            throws IOException {
-        try (var sockets = new ClientSockets(config)) {
-            return start(config, sockets, factory, onLogLevelChange, onFatal, cancelled);
-        }
     }
 
     /// Returns whether autopilot repairs a member that has ended with this failure when it is started again.

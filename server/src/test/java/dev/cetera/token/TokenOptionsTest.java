@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.nimbusds.jwt.SignedJWT;
-import dev.cetera.token.TokenProvider.Claim;
 import dev.cetera.tls.WithEachCryptoProvider;
+import dev.cetera.token.TokenProvider.Claim;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.file.Files;

@@ -110,7 +110,8 @@ class CryptoProviderInteropTest {
     private static String run(List<String> program, String... arguments) throws Exception {
         var command = new ArrayList<>(program);
         command.addAll(List.of(arguments));
-        try (var out = new ProcessBuilder(command).redirectErrorStream(true).start().getInputStream()) {
+        try (var out =
+                new ProcessBuilder(command).redirectErrorStream(true).start().getInputStream()) {
             return new String(out.readAllBytes(), UTF_8);
         }
     }

@@ -20,7 +20,6 @@ final class Routes {
     private static final String ALPHA = "/v3alpha/";
     private static final String V3 = "/v3/";
 
-
     private Routes() {}
 
     /// Returns whether a path is under a gateway prefix, even if it maps to no method.

@@ -60,7 +60,7 @@ final class ProbeEndpoint implements HttpRouter.Handler {
     }
 
     /// Returns the routes of both probes and of each of their checks. `/livez` does not depend on other members,
-    /// because reservesClients this one does not bring them back.
+    /// because restarting this one does not bring them back.
     static Map<String, HttpRouter.Handler> routes(Node node, Metrics metrics, BooleanSupplier servesClients) {
         var routes = new HashMap<String, HttpRouter.Handler>();
         Map.of("livez", List.of(Check.SERIALIZABLE_READ), "readyz", List.of(Check.values()))
