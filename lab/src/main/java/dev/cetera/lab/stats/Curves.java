@@ -25,14 +25,14 @@ public final class Curves {
     private static final int PLOT_WIDTH = 560;
     private static final int PLOT_HEIGHT = 170;
     private static final int TICKS = 4;
-    private static final List<String> COLORS = List.of("#1b7f5c", "#b8651a");
+    private static final List<String> COLORS = List.of("#1b7f5c", "#b8651a", "#4a5fb0");
 
     private final List<String> servers;
     private final Map<String, List<Point>> panels = new LinkedHashMap<>();
 
     private record Point(String server, long requests, double micros) {}
 
-    /// Creates an empty plot for one or two servers.
+    /// Creates an empty plot for up to three servers.
     public Curves(List<String> servers) {
         this.servers = List.copyOf(servers);
     }

@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/// The results of repeated runs on one or two servers. Not thread-safe.
+/// The results of repeated runs on one or more servers. Not thread-safe.
 public final class Figures {
     private final List<String> servers;
 
     /// The values by figure, then by server.
     private final Map<String, Map<String, List<Double>>> values = new LinkedHashMap<>();
 
-    /// Creates an empty set of results. Ratios divide the first of `servers` by the second.
+    /// Creates an empty set of results. Ratios divide the first of `servers` by each of the others.
     public Figures(List<String> servers) {
         this.servers = List.copyOf(servers);
     }
@@ -27,34 +27,32 @@ public final class Figures {
                 .add(value);
     }
 
-    /// Returns the ratio of the medians for each figure that has a finite, positive one.
-    Map<String, Double> ratios() {
-        var ratios = new LinkedHashMap<String, Double>();
-        if (servers.size() == 2) {
-            for (var figure : values.keySet()) {
-                double ratio = median(sorted(figure, servers.getFirst())) / median(sorted(figure, servers.getLast()));
-                if (Double.isFinite(ratio) && ratio > 0) {
-                    ratios.put(figure, ratio);
-                }
-            }
-        }
-        return ratios;
+    /// Returns the ratio of the first server's median to another's, or NaN unless it is positive.
+    private double ratio(String figure, String other) {
+        double ratio = median(sorted(figure, servers.getFirst())) / median(sorted(figure, other));
+        return ratio > 0 ? ratio : Double.NaN;
     }
 
-    /// Returns a Markdown table with each server's median and range, and the ratio of the medians.
+    /// Returns a Markdown table with each server's median and range, and the ratios of the medians.
     public String table() {
-        var table = new StringBuilder("| Measurement | " + String.join(" | ", servers) + " | Ratio |\n")
-                .append("|---".repeat(servers.size() + 2))
+        var others = servers.subList(1, servers.size());
+        var headings = new ArrayList<>(servers);
+        headings.addAll(
+                others.size() < 2
+                        ? List.of("Ratio")
+                        : others.stream().map("Ratio to "::concat).toList());
+        var table = new StringBuilder("| Measurement | " + String.join(" | ", headings) + " |\n")
+                .append("|---".repeat(headings.size() + 1))
                 .append("|\n");
-        var ratios = ratios();
         for (var figure : values.keySet()) {
             table.append("| ").append(figure);
             for (var server : servers) {
                 table.append(" | ").append(summary(sorted(figure, server)));
             }
-            table.append(" | ")
-                    .append(rounded(ratios.getOrDefault(figure, Double.NaN), 2))
-                    .append(" |\n");
+            for (var other : others) {
+                table.append(" | ").append(rounded(ratio(figure, other), 2));
+            }
+            table.append(others.isEmpty() ? " | - |\n" : " |\n");
         }
         return table.toString();
     }

@@ -38,6 +38,19 @@ class FiguresTest {
         add(MEMORY, "b", 0);
 
         assertThat(figures.table()).contains("| rate | 1.5 | - | - |", "| 1.5 | 0.0 | - |");
-        assertThat(figures.ratios()).isEmpty();
+    }
+
+    @Test
+    void eachFurtherServerHasItsOwnRatio() {
+        var three = new Figures(List.of("a", "b", "c"));
+        three.add(RATE, "a", 300);
+        three.add(RATE, "b", 200);
+        three.add(RATE, "c", 400);
+
+        assertThat(three.table().lines())
+                .containsExactly(
+                        "| Measurement | a | b | c | Ratio to b | Ratio to c |",
+                        "|---|---|---|---|---|---|",
+                        "| rate | 300 | 200 | 400 | 1.5 | 0.75 |");
     }
 }
