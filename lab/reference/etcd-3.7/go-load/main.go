@@ -4,6 +4,10 @@
 //
 // It runs one command per line of standard input, so that its caller can measure the server between two commands:
 //
+//	healthy                   waits until /health of every endpoint reports true
+//	arrive N CLIENTS COUNT RATE
+//	                          opens N connections that each have all endpoints, and meanwhile starts COUNT writes, at
+//	                          most RATE per second; 0 is no limit
 //	connect N                 opens N more connections, one at a time, and reads a key on each
 //	first                     sends each kind of request several times; its latency is the most by which the first of
 //	                          a kind was slower than the median of the others
@@ -78,6 +82,10 @@ func (g *generator) run(line string, results *recorder) error {
 		args = append(args, number)
 	}
 	switch {
+	case name == "healthy" && len(args) == 0:
+		return g.awaitHealthy()
+	case name == "arrive" && len(args) == 4 && args[0] > 0:
+		return g.arrive(args[0], args[1], args[2], args[3], results)
 	case name == "connect" && len(args) == 1:
 		return g.connect(args[0], results)
 	case name == "steady" && len(args) == 2 && args[0] > 0:
