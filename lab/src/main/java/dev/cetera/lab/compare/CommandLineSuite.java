@@ -1,37 +1,58 @@
 package dev.cetera.lab.compare;
 
-import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
+import dev.cetera.lab.load.ProcessFigures;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
+import java.nio.file.Files;
+import java.nio.file.Path;
 
-/// Measures the elapsed time of one `get`, with etcdctl 3.7 on etcd and with `bin/ceteractl` on Cetera. Stateless.
+/// Measures single commands: of etcdctl 3.7 on etcd, and of each build's own command line on Cetera. Stateless.
 final class CommandLineSuite {
     private static final int COMMANDS = 5;
 
     private CommandLineSuite() {}
 
     static void measure(Run run) throws IOException, InterruptedException {
-        var program = run.isEtcd()
-                ? ReferencePrograms.path("etcdctl-3.7", "etcdctl")
-                : Program.repository().resolve("bin/ceteractl");
-        var endpoint = run.cluster().member(0).endpoint();
-        var command = new ArrayList<>(List.of(program.toString(), "get", "key", "--endpoints=" + endpoint));
-        var tls = run.cluster().tls();
-        if (tls != null) {
-            command.addAll(List.of("--cacert=" + tls.caFile(), "--cert=" + tls.certificate(), "--key=" + tls.key()));
+        var get = prepare(run, "get", "key");
+        for (long i = 0; i < run.scaled(COMMANDS); i++) {
+            run.record("one get, s", timeCommand(get));
         }
-        var builder = new ProcessBuilder(command)
+    }
+
+    static void measureHealth(Run run) throws IOException, InterruptedException {
+        var health = prepare(run, "endpoint", "health");
+        long commands = run.scaled(COMMANDS);
+        long cpuBefore = ProcessFigures.endedChildrenCpuNanos();
+        for (long i = 0; i < commands; i++) {
+            timeCommand(health);
+        }
+        double cpuSeconds = (ProcessFigures.endedChildrenCpuNanos() - cpuBefore) / 1e9;
+        run.record("endpoint health, CPU in s", cpuSeconds / (double) commands);
+    }
+
+    static Path goEtcdctl() {
+        return ReferencePrograms.path("etcdctl-3.7", "etcdctl");
+    }
+
+    /// Returns the command line beside the server. A package has `etcdctl`, and a checkout only `ceteractl`.
+    private static Path executable(Run run) {
+        if (run.isEtcd()) {
+            return goEtcdctl();
+        }
+        var etcdctl = Path.of(run.program().command().getFirst()).resolveSibling("etcdctl");
+        return Files.exists(etcdctl) ? etcdctl : etcdctl.resolveSibling("ceteractl");
+    }
+
+    /// Runs a command once, which may train an AOT cache and warms up the member.
+    private static ProcessBuilder prepare(Run run, String... arguments) throws IOException, InterruptedException {
+        var program = run.commandLine(executable(run), run.cluster().member(0)).withFlags(arguments);
+        var builder = new ProcessBuilder(program.command())
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.INHERIT);
-        builder.environment().putAll(run.program().environment());
-        // The first command may have to train an AOT cache. It also warms up the member.
+        builder.environment().putAll(program.environment());
         timeCommand(builder);
         run.idle(1_000);
-        for (long i = 0; i < run.scaled(COMMANDS); i++) {
-            run.record("one get, s", timeCommand(builder));
-        }
+        return builder;
     }
 
     private static double timeCommand(ProcessBuilder builder) throws IOException, InterruptedException {

@@ -1,5 +1,6 @@
 package dev.cetera.lab.compare;
 
+import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.load.ServerOptions;
 import dev.cetera.lab.stats.Curves;
@@ -25,7 +26,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/// `bin/lab compare`: runs each suite on both servers, on fresh clusters. Confined to the calling thread.
+/// `bin/lab compare`: runs each suite on each server, on fresh clusters. Confined to the calling thread.
 @Command(
         name = "compare",
         sortOptions = false,
@@ -40,11 +41,25 @@ public final class CompareCommand implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;
 
-    @Parameters(paramLabel = "SUITE", description = "Any of ${COMPLETION-CANDIDATES} (default: all).")
+    @Parameters(
+            paramLabel = "SUITE",
+            description = "Any of ${COMPLETION-CANDIDATES} (default: all but leases, which needs root).")
     private List<Suite> suites = new ArrayList<>();
 
     @Mixin
     private ServerOptions serverOptions;
+
+    @Option(
+            names = "--baseline",
+            paramLabel = "PATH",
+            description = "A further server to compare with, such as bin/etcd of an earlier package.")
+    private @Nullable Path baseline;
+
+    @Option(
+            names = "--from",
+            paramLabel = "PROGRAM",
+            description = "The server that the suite leases upgrades from (default: ${DEFAULT-VALUE}).")
+    private String from = "etcd-3.7";
 
     @Option(
             names = "--rounds",
@@ -77,14 +92,24 @@ public final class CompareCommand implements Callable<Integer> {
         if (!(scale > 0)) {
             throw new ParameterException(commandLine, "--scale " + scale + ": expected more than 0");
         }
-        var programs = serverOptions.programs().stream()
+        var servers = new ArrayList<>(serverOptions.programs());
+        if (baseline != null) {
+            if (!Files.isRegularFile(baseline) || !Files.isExecutable(baseline)) {
+                throw new ParameterException(commandLine, "--baseline " + baseline + ": expected a program");
+            }
+            servers.add(
+                    new Program("baseline", List.of(baseline.toAbsolutePath().toString()), Map.of()));
+        }
+        var programs = servers.stream()
                 .map(program -> program.withEnvironment(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "latest")))
                 .toList();
         var names = programs.stream().map(Program::name).toList();
         var results = new Results(new Figures(names), new Curves(names), commandLine.getErr());
         for (var suite : suites.isEmpty() ? Suite.all() : suites) {
             for (int round = 0; round < rounds; round++) {
-                runRound(suite, round % 2 == 0 ? programs : programs.reversed(), results);
+                var order = new ArrayList<>(programs);
+                Collections.rotate(order, -round);
+                runRound(suite, order, results);
             }
         }
         commandLine.getOut().print(results.figures().table());
@@ -112,11 +137,21 @@ public final class CompareCommand implements Callable<Integer> {
         }
     }
 
+    /// Starts all members, and returns the seconds until they are healthy.
+    private static double start(Cluster cluster, Program program) throws IOException {
+        try (var probe = new GoLoad(cluster)) {
+            long startNanos = System.nanoTime();
+            for (var member : cluster.members()) {
+                member.launch(program);
+            }
+            probe.awaitHealthy();
+            return (System.nanoTime() - startNanos) / 1e9;
+        }
+    }
+
     private void run(Suite suite, Program program, Results results) throws IOException, InterruptedException {
         ServerOptions.ClusterAction measurement = cluster -> {
-            long startNanos = System.nanoTime();
-            cluster.start(Collections.nCopies(suite.members, program));
-            double startSeconds = (System.nanoTime() - startNanos) / 1e9;
+            double startSeconds = start(cluster, suite == Suite.LEASES ? Program.named(from) : program);
             suite.measurement.measure(new Run(suite.title, program, cluster, startSeconds, scale, results));
         };
         switch (suite.links) {

@@ -50,6 +50,17 @@ final class GoLoad implements AutoCloseable {
         return new Outcome(outcome.operations, outcome.seconds, outcome.p99Millis, Run.cpuSeconds(cluster) - cpuBefore);
     }
 
+    /// Waits until all members are healthy. Polling from this JVM would take CPU time from members that are starting.
+    void awaitHealthy() throws IOException {
+        start("healthy");
+        try {
+            var _ = await();
+        } catch (IOException e) {
+            var logs = cluster.members().stream().map(Member::logTail).toList();
+            throw new IOException("a member is not healthy; the logs end:\n" + String.join("\n\n", logs), e);
+        }
+    }
+
     /// Starts a command, during which members may be restarted.
     void start(String name, long... arguments) throws IOException {
         var line = new StringBuilder(name);

@@ -5,6 +5,7 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.load.ProcessFigures;
 import java.io.IOException;
+import java.nio.file.Path;
 
 /// One run of a suite on one server. Not thread-safe.
 ///
@@ -15,6 +16,17 @@ record Run(String title, Program program, Cluster cluster, double startSeconds, 
     /// Returns whether the server is Go etcd rather than a build of Cetera.
     boolean isEtcd() {
         return program.name().startsWith("etcd");
+    }
+
+    /// Returns a program that accepts etcdctl's flags, with those that connect it to one member.
+    Program commandLine(Path executable, Member member) {
+        var command = Program.named(executable.toString())
+                .withEnvironment(program.environment())
+                .withFlags("--endpoints=" + member.endpoint());
+        var tls = cluster.tls();
+        return tls == null
+                ? command
+                : command.withFlags("--cacert=" + tls.caFile(), "--cert=" + tls.certificate(), "--key=" + tls.key());
     }
 
     long scaled(long amount) {

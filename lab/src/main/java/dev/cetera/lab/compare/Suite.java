@@ -15,14 +15,18 @@ enum Suite {
     WORK("1 member", 1, Links.PLAINTEXT, WorkSuite::measureLocal),
     DELAYED("3 members, 20 ms apart", 3, Links.DELAYED, WorkSuite::measureRemote),
     RESTARTS("3 members", 3, Links.PLAINTEXT, StartSuite::measureRestarts),
-    START_TLS("3 members, TLS", 3, Links.MUTUAL_TLS, StartSuite::timeUntilServing),
+    FIRST_TLS("3 members, TLS", 3, Links.MUTUAL_TLS, FirstMinuteSuite::measureLightLoad),
+    FIRST_IDLE("1 member", 1, Links.PLAINTEXT, FirstMinuteSuite::measureIdle),
+    FIRST_PUTS("1 member, 12 connections", 1, Links.PLAINTEXT, FirstMinuteSuite::measureSaturation),
+    LEASES("3 members, TLS, half a core each", 3, Links.MUTUAL_TLS, LeaseSuite::measure),
     IDLE("1 member", 1, Links.PLAINTEXT, StartSuite::measureIdleMemory),
     ONE_TLS("1 member, TLS", 1, Links.MUTUAL_TLS, KeyValueSuite::measureStart),
     THREE_TLS("3 members, TLS", 3, Links.MUTUAL_TLS, KeyValueSuite::measureStart),
     NODES("Kubernetes traffic, TLS", 1, Links.MUTUAL_TLS, NodesSuite::measure),
     APISERVER("kube-apiserver, TLS", 1, Links.MUTUAL_TLS, ApiServerSuite::measure),
     CLI("Command line", 1, Links.PLAINTEXT, CommandLineSuite::measure),
-    CLI_TLS("Command line, TLS", 1, Links.MUTUAL_TLS, CommandLineSuite::measure);
+    CLI_TLS("Command line, TLS", 1, Links.MUTUAL_TLS, CommandLineSuite::measure),
+    HEALTH_TLS("Command line, TLS", 1, Links.MUTUAL_TLS, CommandLineSuite::measureHealth);
 
     enum Links {
         PLAINTEXT,
@@ -49,15 +53,15 @@ enum Suite {
         this.measurement = measurement;
     }
 
-    /// Returns whether both servers run at once. That suits a long load which leaves the cores mostly idle: a change in
-    /// the machine's speed then affects both alike.
+    /// Returns whether all servers run at once. That suits a long load which leaves the cores mostly idle: a change in
+    /// the machine's speed then affects them alike.
     boolean runsServersTogether() {
         return this == APISERVER || this == IDLE;
     }
 
-    /// Returns the suites that together take every measurement once.
+    /// Returns the suites that together take every measurement once, except the one that needs root.
     static List<Suite> all() {
-        return List.copyOf(EnumSet.complementOf(EnumSet.of(ONE_COLD, THREE_COLD, START_TLS)));
+        return List.copyOf(EnumSet.complementOf(EnumSet.of(ONE_COLD, THREE_COLD, LEASES)));
     }
 
     /// Returns the name used on the command line.

@@ -20,12 +20,12 @@ public record ProcessFigures(long cpuNanos, long residentBytes, long peakBytes) 
     private static final int UTIME = 11;
 
     private static final int STIME = 12;
+    private static final int CUTIME = 13;
+    private static final int CSTIME = 14;
 
     static ProcessFigures of(long pid) throws IOException {
         Path proc = Path.of("/proc", Long.toString(pid));
-        String stat = Files.readString(proc.resolve("stat"));
-        List<String> fields = List.of(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1));
-        long ticks = Long.parseLong(fields.get(UTIME)) + Long.parseLong(fields.get(STIME));
+        long cpuNanos = readCpuNanos(proc, UTIME, STIME);
         long resident = 0;
         long peak = 0;
         for (String line : Files.readAllLines(proc.resolve("status"))) {
@@ -35,7 +35,18 @@ public record ProcessFigures(long cpuNanos, long residentBytes, long peakBytes) 
                 peak = kibibytes(line);
             }
         }
-        return new ProcessFigures(ticks * NANOS_PER_TICK, resident, peak);
+        return new ProcessFigures(cpuNanos, resident, peak);
+    }
+
+    /// Returns the total CPU time of this process's children that have ended.
+    public static long endedChildrenCpuNanos() throws IOException {
+        return readCpuNanos(Path.of("/proc/self"), CUTIME, CSTIME);
+    }
+
+    private static long readCpuNanos(Path proc, int userField, int systemField) throws IOException {
+        String stat = Files.readString(proc.resolve("stat"));
+        List<String> fields = List.of(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1));
+        return (Long.parseLong(fields.get(userField)) + Long.parseLong(fields.get(systemField))) * NANOS_PER_TICK;
     }
 
     /// Returns the memory that the kernel cannot reclaim without swap: anonymous and shared memory, and page

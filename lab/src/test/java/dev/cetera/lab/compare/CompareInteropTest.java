@@ -30,13 +30,17 @@ class CompareInteropTest {
                         "nodes",
                         "apiserver",
                         "cli-tls",
+                        "first-tls",
+                        "first-idle",
+                        "first-puts",
+                        "health-tls",
                         "--rounds=1",
                         "--scale=0.01",
                         "--dir=" + dir);
 
         assertThat(code).isZero();
         assertThat(out.toString().lines().skip(2))
-                .hasSize(40)
+                .hasSize(54)
                 .allMatch(row -> row.matches("\\| [^|]+ \\| [\\d,.]+ \\| - \\|"))
                 .anyMatch(row -> row.matches("\\| 1 member: gets per second, after 50,000 \\| [1-9].*"));
     }
