@@ -293,9 +293,10 @@ use_cache() {
 }
 
 # Sets `cache`, the name of the cache for module $1 with the arguments $2... A start loads every class of its cache, so the
-# frequent commands of ctl.TrainingRun have a small one. A wrong choice only costs time.
+# frequent commands of ctl.TrainingRun have a small one, as has the server's --version. A wrong choice only costs time.
 select_cache() {
   cache=$1
+  [ "$*" != 'launcher --version' ] || cache=launcher-small
   [ "$1" = ctl ] && [ "${ETCDCTL_API:-3}" = 3 ] && [ -z "${ETCDCTL_WRITE_OUT:-}" ] || return 0
   case " $* " in
     *' -w'* | *' --write-out'* | *' --help '* | *' lock '* | *' watch '*) ;;
@@ -344,7 +345,16 @@ rehearse_unless_done() {
 }
 
 rehearse_launcher() {
-  with_members cluster "-XX:AOTCacheOutput=$root/launcher/target/new.aot" exercise_server_at && keep_cache launcher
+  with_members cluster "-XX:AOTCacheOutput=$root/launcher/target/new.aot" exercise_server_at && keep_cache launcher &&
+    rehearse_version && keep_cache launcher launcher-small
+}
+
+rehearse_version() {
+  local jvm class_path
+  jvm_options launcher
+  class_path launcher
+  (unset "${!ETCD_@}" && exec "$JAVA_HOME/bin/java" "${jvm[@]}" -XX:-AOTRecordTraining "-XX:AOTCacheOutput=$root/launcher/target/new.aot" \
+    -cp "$class_path" dev.cetera.launcher.Main --version) </dev/null >>"$root/launcher/target/rehearsal.log" 2>&1
 }
 
 # Sends a fixed load to the members of `with_members`. The JVM compiles by the resulting profiles from a start on.

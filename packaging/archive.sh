@@ -124,7 +124,7 @@ add_caches() {
   echo "${inputs%% *}" >"$tree/lib/aot-inputs.sha256"
   if [ "$(tar --extract --to-stdout --file="$archive" "$name/lib/aot-inputs.sha256" 2>/dev/null)" = "${inputs%% *}" ]; then
     step "taking the AOT caches from $archive"
-    tar --extract --no-same-owner --file="$archive" -C "$work" "$name"/lib/{launcher,ctl,ctl-small}.aot
+    tar --extract --no-same-owner --file="$archive" -C "$work" "$name"/lib/{launcher,ctl}{,-small}.aot
   elif [ -n "$caches_from" ]; then
     die "bin/package: the AOT caches of $caches_from are for other sources, another commit time or another JDK"
   else

@@ -43,11 +43,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 ///
 /// Confined to the main thread.
 public final class Main {
-    static {
-        // Start this before the first logger is created, which opens all jars, so that it overlaps on a second core.
-        Thread.ofPlatform().name("prepare").daemon().start(Disk::prepareReal);
-    }
-
     private static final Log LOG = Log.of("etcdmain");
     private static final Log SIGNAL_LOG = Log.of("pkg/osutil");
     private static final int EXIT_REMOVED = 0;
@@ -153,6 +148,8 @@ public final class Main {
     }
 
     private int serve(Config config, List<Note> notes, SystemdNotifier systemd) {
+        // Linking the system calls overlaps with the following steps on a second core.
+        Thread.ofPlatform().name("prepare").daemon().start(Disk::prepareReal);
         var logging = config.logging();
         var logSetup = new LogSetup(config);
         var release = Standalone.estimateRelease(config);

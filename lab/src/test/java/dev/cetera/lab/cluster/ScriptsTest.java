@@ -250,7 +250,8 @@ class ScriptsTest {
                 show ctl snapshot save file
                 ETCDCTL_API=2 show ctl get key
                 show launcher --name get
-                """)).isEqualTo("ctl-small ctl-small ctl ctl ctl launcher exit 0");
+                show launcher --version
+                """)).isEqualTo("ctl-small ctl-small ctl ctl ctl launcher launcher-small exit 0");
     }
 
     @Test
