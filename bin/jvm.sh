@@ -399,8 +399,6 @@ with_members() {
   # The training of ctl must not overwrite the log of the server's.
   [ "$1" = cluster ] || log=$root/ctl/target/rehearsal-member.log
   jvm_options launcher
-  # A method waits for its compilation, so that the profiles are complete however slow or busy the machine is.
-  [ "$1" != cluster ] || jvm+=(-XX:-BackgroundCompilation)
   class_path launcher
   rm -rf "$target/rehearsal"
   mkdir "$target/rehearsal" || return 1

@@ -13,7 +13,6 @@ import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,9 +33,6 @@ final class TrainingRun {
     private static final int EXIT_FAILED = 1;
     private static final int CLUSTER_SIZE = 3;
     private static final String SUCCESS = "200 OK";
-
-    /// Longer than the default, because a thread of the training waits for each compilation.
-    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(4);
 
     private final int port;
 
@@ -137,7 +133,6 @@ final class TrainingRun {
                     .name("m" + peerPort)
                     .dataDir(directory.resolve("m" + peerPort))
                     .release(MemberBuilder.Release.LATEST)
-                    .electionTimeout(ELECTION_TIMEOUT)
                     .clientUrls(url("https", clientPorts.get(members.size())))
                     .clientTls(certificate, key)
                     .requireClientCertificates(caFile)
