@@ -8,7 +8,7 @@ sparing_compiler=(
 )
 
 # For a member whose AOT cache has profiles. The JVM compiles a method of the training at the first notification of its
-# counters, whatever the usual thresholds are. These options are the intervals, as powers of two. A compilation takes
+# counters, whatever the usual thresholds are. The first options are the intervals, as powers of two. A compilation takes
 # milliseconds, so with the defaults the compilers take most of the CPU time of a start and of the first requests.
 # Add no -XX:CompileCommand for single classes: one such option made C1 a third slower.
 deferred_compilation=(
@@ -18,6 +18,8 @@ deferred_compilation=(
   -XX:Tier2InvokeNotifyFreqLog=15 -XX:Tier2BackedgeNotifyFreqLog=19
   # A method that the training has only inlined would stay in the interpreter a hundred times as long as another.
   -XX:Tier0ProfileDelayFactor=2
+  # A fifth less C1 time: the methods that it would inline reach their own first notification anyway.
+  -XX:C1MaxInlineSize=15 -XX:C1MaxInlineLevel=4
 )
 
 # For a member that uses G1.
@@ -83,6 +85,8 @@ jvm_options() {
   add_library_path "$1"
   # Keeps machine code out of the AOT cache. It is generated for the CPU of the training run, and can crash on another model.
   tune -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:-AOTStubCaching
+  # Reflection would generate classes for calls that are made once.
+  [ "$1" = lab ] || tune -Djdk.reflect.useNativeAccessorOnly=true
   case $1 in
     launcher)
       jvm+=(
@@ -110,8 +114,6 @@ jvm_options() {
         # The default reserves 1 GiB of address space, which `ulimit -v` may not allow.
         -XX:CompressedClassSpaceSize=64m
       )
-      # Reflection would generate classes for calls that are made once.
-      tune -Djdk.reflect.useNativeAccessorOnly=true
       # Its caches have no profiles, and a thread would look for those of each class.
       tune -XX:-AOTReplayTraining
       # Most methods that reach the default thresholds are not called again before the command ends.
