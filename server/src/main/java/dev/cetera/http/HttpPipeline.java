@@ -37,7 +37,6 @@ import java.time.format.DateTimeFormatter;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -55,15 +54,21 @@ public final class HttpPipeline {
     private static final int MAX_CHUNK_BYTES = 8192;
     private static final int MAX_BODY_BYTES = 64 * 1024;
     private static final int MAX_PIPELINED = 16;
-    private static final DateTimeFormatter DATE_FORMAT = DateTimeFormatter.ofPattern(
-                    "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.US)
-            .withZone(ZoneOffset.UTC);
+
+    /// Unlike a pattern with names, it loads no locale data.
+    private static final DateTimeFormatter DATE_FORMAT = DateTimeFormatter.RFC_1123_DATE_TIME.withZone(ZoneOffset.UTC);
 
     private HttpPipeline() {}
 
     /// Returns the current time in the format of the `Date` header.
     static String currentHttpDate() {
-        return DATE_FORMAT.format(Instant.now());
+        return httpDate(Instant.now());
+    }
+
+    static String httpDate(Instant time) {
+        var date = DATE_FORMAT.format(time);
+        // HTTP requires two digits for the day.
+        return time.atOffset(ZoneOffset.UTC).getDayOfMonth() < 10 ? date.replace(", ", ", 0") : date;
     }
 
     /// Returns the handlers of one connection, in pipeline order.

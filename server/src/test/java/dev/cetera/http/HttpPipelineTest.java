@@ -19,6 +19,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.ReferenceCountUtil;
 import java.nio.channels.ClosedChannelException;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
@@ -28,6 +29,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 final class HttpPipelineTest {
+    @Test
+    void theDateHeaderHasTwoDigitsForTheDay() {
+        assertThat(HttpPipeline.httpDate(Instant.parse("2001-02-09T03:04:00Z")))
+                .isEqualTo("Fri, 09 Feb 2001 03:04:00 GMT");
+        assertThat(HttpPipeline.httpDate(Instant.parse("2001-09-10T23:59:59Z")))
+                .isEqualTo("Mon, 10 Sep 2001 23:59:59 GMT");
+    }
+
     @Test
     void pendingRequestReleasesItsBodyBuffer() {
         var waitingRouter = MuxListener.StartupPolicy.WAIT.router(new CompletableFuture<>(), () -> Releases.DEFAULT);
