@@ -61,7 +61,7 @@ public final class HttpPipeline {
     private HttpPipeline() {}
 
     /// Returns the current time in the format of the `Date` header.
-    static String currentHttpDate() {
+    public static String currentHttpDate() {
         return httpDate(Instant.now());
     }
 

@@ -1,5 +1,6 @@
 package dev.cetera.peer.rafthttp;
 
+import dev.cetera.http.HttpPipeline;
 import dev.cetera.version.Version;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -16,20 +17,12 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /// Writes the response to one request and tracks when both are complete. Confined to the connection's event loop.
 final class Responder {
     /// The maximum number of body bytes to discard before the connection is closed.
     private static final int MAX_DISCARDED_BYTES = 1 << 20;
-
-    private static final DateTimeFormatter DATE = DateTimeFormatter.ofPattern(
-                    "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ENGLISH)
-            .withZone(ZoneOffset.UTC);
 
     private static final Exchange NO_OP_EXCHANGE = (_, _) -> {};
 
@@ -164,7 +157,7 @@ final class Responder {
         if (release != null) {
             headers.set(RequestFactory.SERVER_VERSION, release.text());
         }
-        return headers.set(HttpHeaderNames.DATE, DATE.format(Instant.now()));
+        return headers.set(HttpHeaderNames.DATE, HttpPipeline.currentHttpDate());
     }
 
     private Exchange send(DefaultFullHttpResponse response) {
