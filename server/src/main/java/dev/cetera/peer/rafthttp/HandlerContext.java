@@ -3,10 +3,12 @@ package dev.cetera.peer.rafthttp;
 import dev.cetera.heap.HeapPlan;
 import dev.cetera.logs.LogEvent;
 import dev.cetera.logs.LogLevel;
+import dev.cetera.net.ConnectionGate;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
 import io.netty.handler.codec.http.HttpHeaders;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -24,9 +26,21 @@ final class HandlerContext {
     private final PeerTransport transport;
     private final AtomicLong postedBytes = new AtomicLong();
     private final AtomicInteger activeDownloads = new AtomicInteger();
+    private final CompletableFuture<Void> started = new CompletableFuture<>();
+    private final ConnectionGate startGate = new ConnectionGate(started);
 
     HandlerContext(PeerTransport transport) {
         this.transport = transport;
+    }
+
+    /// Returns the gate that [#onStarted] opens.
+    ConnectionGate startGate() {
+        return startGate;
+    }
+
+    /// Called when the transport has its context and its peers.
+    void onStarted() {
+        started.complete(null);
     }
 
     /// Returns the transport's context, or null while the member is not running.

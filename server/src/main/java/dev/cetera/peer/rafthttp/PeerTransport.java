@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 
 /// One member's side of the peer protocol. It is created before the member, which takes it as a dependency, and accepts
 /// inbound traffic from [#start] on. Until then it only records members and remotes, drops messages, and responds to
-/// requests with 503.
+/// requests with 503, except that those for a stream wait.
 ///
 /// Thread-safe; only [#close] blocks.
 public final class PeerTransport implements RaftTransport, AutoCloseable {
@@ -120,6 +120,7 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
             updateMembers(initialMembers);
         }
         addRemotes(initialRemotes);
+        handlerContext.onStarted();
     }
 
     /// Returns the handler for a new connection on the peer port. It belongs directly after the [HttpServerCodec]

@@ -6,12 +6,14 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.handler.timeout.IdleStateHandler;
 import io.netty.util.ReferenceCountUtil;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -108,8 +110,32 @@ final class RaftHandler extends ChannelDuplexHandler {
         } else {
             var currentResponder = new Responder(ctx, request, () -> exchange = null);
             responder = currentResponder;
-            exchange = new RequestDispatcher(context, currentResponder).begin(request, path);
+            Runnable dispatch = () -> exchange = new RequestDispatcher(context, currentResponder).begin(request, path);
+            if (isStreamRequest(request, path) && !context.startGate().isOpen()) {
+                holdUntilStart(ctx, dispatch);
+            } else {
+                dispatch.run();
+            }
         }
+    }
+
+    private static boolean isStreamRequest(HttpRequest request, String path) {
+        return request.method().equals(HttpMethod.GET) && path.startsWith(RequestFactory.STREAM_PATH);
+    }
+
+    /// Lets a stream request wait, as etcd does. An etcd peer repeats a refused one ten times a second, each time
+    /// with a TLS handshake, which takes the CPU time that this member needs to start.
+    private void holdUntilStart(ChannelHandlerContext ctx, Runnable dispatch) {
+        exchange = (_, _) -> {};
+        context.startGate().whenOpen(ctx.channel(), () -> {
+            if (ctx.channel().isActive()) {
+                dispatch.run();
+                var held = Objects.requireNonNull(responder);
+                if (held.isRequestEnded() && held.hasResponded()) {
+                    exchange = null; // it was rejected
+                }
+            }
+        });
     }
 
     private static String path(HttpRequest request) {

@@ -28,6 +28,11 @@ import dev.cetera.tls.WithEachCryptoProvider;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpVersion;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,8 +44,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests peer connections over TLS.
 @WithEachCryptoProvider
@@ -129,21 +132,46 @@ class PeerTlsTest {
         return Member.of(2, List.of("https://127.0.0.1:" + server.address().getPort()), "two");
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void refusedStreamIsRequestedAgainWithoutAHandshake(boolean hasStarted) throws IOException {
+    @Test
+    void streamRequestWaitsForTheStartAndKeepsItsConnection() throws IOException {
+        var starting = member(2);
+        var connection = new EmbeddedChannel(starting.peerTransport.newHandler());
+        closeables.add(connection::finishAndReleaseAll);
+        // Without a cluster ID, so that a started member rejects it.
+        var path = RequestFactory.STREAM_PATH + "message/1";
+
+        connection.writeInbound(new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, path));
+        assertThat(connection.outboundMessages()).isEmpty();
+        starting.start(starting.asMember());
+        connection.runPendingTasks();
+        connection.writeInbound(new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, path));
+
+        assertThat(connection.outboundMessages())
+                .map(response -> ((HttpResponse) response).status().code())
+                .containsExactly(412, 412);
+    }
+
+    @Test
+    void streamThatIsRequestedBeforeTheStartIsEstablished() throws IOException {
+        var member = member(1);
+        var starting = member(2);
+        member.start(member.asMember(), starting.asMember());
+        await("a stream is requested", TIMEOUT, () -> mostStreamRequestsOnAConnection.get() > 0);
+
+        starting.start(member.asMember(), starting.asMember());
+
+        await("the stream is established", TIMEOUT, () -> member.peerTransport.receivesFrom(2));
+    }
+
+    @Test
+    void refusedStreamIsRequestedAgainWithoutAHandshake() throws IOException {
         var member = member(1);
         var joiner = member(2);
-        if (hasStarted) {
-            joiner.start(joiner.asMember());
-        }
+        joiner.start(joiner.asMember());
         member.start(member.asMember(), joiner.asMember());
 
         await("a connection is reused", TIMEOUT, () -> mostStreamRequestsOnAConnection.get() > 2);
 
-        if (!hasStarted) {
-            joiner.start();
-        }
         joiner.setMembers(member.asMember(), joiner.asMember());
         await("the stream is established", TIMEOUT, () -> member.peerTransport.receivesFrom(2));
     }
