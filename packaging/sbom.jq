@@ -3,10 +3,15 @@
 
 def jar: "\(.name)-\(.version)\([.purl | capture("classifier=(?<name>[^&]+)") | "-" + .name][0] // "").jar";
 
+def changes:
+  if .name == "AmazonCorrettoCryptoProvider" then
+    "Stored uncompressed and unsigned, with fewer HMAC test vectors. Its native library, which contains AWS-LC, is in runtime/lib."
+  else "Stored uncompressed, without native libraries." end;
+
 # The jars are repacked, so the published artifact is the ancestor of the shipped one.
 def shipped($sha256):
   (if .group != "dev.cetera" then
-     .pedigree = {ancestors: [{type, group, name, version, purl, hashes}], notes: "Stored uncompressed, without native libraries."}
+     .pedigree = {ancestors: [{type, group, name, version, purl, hashes}], notes: changes}
    else . end)
   | .type = "library"
   | .hashes = [{alg: "SHA-256", content: $sha256}]
