@@ -28,7 +28,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// The gateway: forwards each TCP connection to one member that serves. It does not change the bytes, so TLS runs
 /// between the client and the member. Thread-safe.
@@ -61,7 +60,7 @@ public final class TcpProxy implements AutoCloseable {
     public TcpProxy(EventLoops eventLoops, InetSocketAddress address, List<Endpoint> endpoints, Duration retryDelay)
             throws BindFailure {
         this.retryDelay = retryDelay;
-        endpointCount = (int) endpoints.stream().map(Endpoint::url).distinct().count();
+        endpointCount = endpoints.size();
         selector = new EndpointSelector(endpoints, retryDelay, System::nanoTime, new Random());
         dialer = Dialer.withSystemResolver(eventLoops, ClientTls.withoutFiles(), DIAL_TIMEOUT);
         var bootstrap = new ServerBootstrap()
@@ -98,6 +97,19 @@ public final class TcpProxy implements AutoCloseable {
         clients.close().awaitUninterruptibly();
     }
 
+    private void activate(PeerUrl url) {
+        if (selector.activate(url)) {
+            LOG.info("activated " + url.address());
+        }
+    }
+
+    private void deactivate(PeerUrl url, String reason) {
+        if (selector.deactivate(url)) {
+            LOG.warning("deactivated endpoint [" + url.address() + "] due to " + reason + " for "
+                    + GoDuration.format(retryDelay));
+        }
+    }
+
     /// Dials endpoints for one client until one accepts, and adds a [Relay]. It keeps the client's bytes until the
     /// member responds, to send them to the next endpoint if that member is still starting. Confined to the event
     /// loop.
@@ -111,9 +123,6 @@ public final class TcpProxy implements AutoCloseable {
 
         private boolean relaying;
         private boolean replayable = true;
-
-        /// The last endpoint that has held the handshake. The client waits there if all later ones are down.
-        private @Nullable PeerUrl silentUrl;
 
         ConnectHandler(Channel client) {
             this.client = client;
@@ -140,7 +149,7 @@ public final class TcpProxy implements AutoCloseable {
         }
 
         private void dialNext() {
-            var url = triedUrls.size() == endpointCount ? silentUrl : selector.next(triedUrls);
+            var url = selector.next(triedUrls);
             if (url == null || client.eventLoop().isShuttingDown()) {
                 var _ = client.close();
                 return;
@@ -149,18 +158,13 @@ public final class TcpProxy implements AutoCloseable {
             var dial = dialer.dial(
                     client.eventLoop(),
                     url,
-                    member -> member.pipeline().addLast(new FirstResponseHandler(), new Relay(client)));
+                    member -> member.pipeline().addLast(new FirstResponseHandler(url), new Relay(client)));
             var _ = dial.addListener(_ -> {
                 if (dial.isSuccess()) {
-                    if (selector.activate(url)) {
-                        LOG.info("activated " + url.address());
-                    }
+                    activate(url);
                     relayTo(dial.getNow());
                 } else {
-                    if (selector.deactivate(url)) {
-                        LOG.warning("deactivated endpoint [" + url.address() + "] due to "
-                                + dial.cause().getMessage() + " for " + GoDuration.format(retryDelay));
-                    }
+                    deactivate(url, String.valueOf(dial.cause().getMessage()));
                     dialNext();
                 }
             });
@@ -194,19 +198,29 @@ public final class TcpProxy implements AutoCloseable {
         /// Recognizes a starting member, which has processed nothing: it sends the [StartupResponse], or holds a
         /// TLS or HTTP/2 handshake. Earlier versions close the connection instead of holding it.
         private final class FirstResponseHandler extends ChannelInboundHandlerAdapter {
+            private final PeerUrl url;
+
+            FirstResponseHandler(PeerUrl url) {
+                this.url = url;
+            }
+
             @Override
             public void channelActive(ChannelHandlerContext ctx) {
-                var _ = ctx.executor().schedule(() -> failOverIfSilent(ctx), HANDSHAKE_MILLIS, TimeUnit.MILLISECONDS);
+                var _ = ctx.executor().schedule(() -> avoidIfSilent(ctx), HANDSHAKE_MILLIS, TimeUnit.MILLISECONDS);
                 ctx.fireChannelActive();
             }
 
-            private void failOverIfSilent(ChannelHandlerContext ctx) {
-                if (!ctx.isRemoved() && ctx.channel().isActive() && Handshakes.isHandshakeOnly(replayBuffer)) {
-                    silentUrl = triedUrls.getLast();
-                    if (failOver(ctx.channel())) {
-                        ctx.pipeline().remove(this);
-                    }
+            /// Only later clients go elsewhere. This one stays, because the member may just be slow.
+            private void avoidIfSilent(ChannelHandlerContext ctx) {
+                if (!ctx.isRemoved() && ctx.channel().isActive() && hasSentHandshake()) {
+                    deactivate(url, "no response to a handshake");
                 }
+            }
+
+            private boolean hasSentHandshake() {
+                int length = Math.min(replayBuffer.size(), StartupResponse.REQUEST_BYTES);
+                return StartupResponse.isOmittedFor(
+                        replayBuffer.substring(0, length).toByteArray());
             }
 
             @Override
@@ -215,6 +229,7 @@ public final class TcpProxy implements AutoCloseable {
                 if (StartupResponse.matchesPrefix(bytes.nioBuffer()) && failOver(ctx.channel())) {
                     bytes.release();
                 } else {
+                    activate(url);
                     if (client.pipeline().context(ConnectHandler.this) != null) {
                         client.pipeline().remove(ConnectHandler.this);
                     }
@@ -225,9 +240,7 @@ public final class TcpProxy implements AutoCloseable {
 
             @Override
             public void channelInactive(ChannelHandlerContext ctx) {
-                var requestPrefix =
-                        replayBuffer.substring(0, Math.min(replayBuffer.size(), StartupResponse.REQUEST_BYTES));
-                if (!StartupResponse.isOmittedFor(requestPrefix.toByteArray()) || !failOver(ctx.channel())) {
+                if (!hasSentHandshake() || !failOver(ctx.channel())) {
                     ctx.fireChannelInactive();
                 }
             }

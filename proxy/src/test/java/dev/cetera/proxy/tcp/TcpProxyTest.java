@@ -2,9 +2,10 @@ package dev.cetera.proxy.tcp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
+import dev.cetera.logs.LogLines;
 import dev.cetera.net.EventLoops;
 import dev.cetera.peer.client.PeerUrl;
+import dev.cetera.testkit.Await;
 import dev.cetera.version.StartupResponse;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -13,8 +14,6 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
@@ -138,39 +137,30 @@ class TcpProxyTest {
     }
 
     @Test
-    void aHeldHandshakeMovesToTheNextEndpointAndWaitsAtTheLastThatListens() throws Exception {
-        byte[] handshake = {22, 3, 1, 0, 1, 1};
-        try (var first = listen();
-                var second = listen();
-                var closedPortSocket = reserveClosedPort()) {
-            var endpoints = new ArrayList<TcpProxy.Endpoint>();
-            for (int port : List.of(first.getLocalPort(), second.getLocalPort(), closedPortSocket.getLocalPort())) {
-                var url = new PeerUrl("http", LOOPBACK.getHostAddress(), port);
-                endpoints.add(new TcpProxy.Endpoint(url, /* priority= */ endpoints.size(), 0));
-            }
-            try (var gateway = new TcpProxy(eventLoops, new InetSocketAddress(LOOPBACK, 0), endpoints, Duration.ZERO);
-                    var client = connect(gateway)) {
-                client.getOutputStream().write(handshake);
-                try (var _ = first.accept();
-                        var _ = second.accept();
-                        var accepted = second.accept()) {
-                    assertThat(accepted.getInputStream().readNBytes(handshake.length))
-                            .isEqualTo(handshake);
-                    accepted.getOutputStream().write(5);
-                    assertThat(client.getInputStream().read()).isEqualTo(5);
+    void aHeldHandshakeStaysAndLaterConnectionsAvoidItsEndpointUntilItResponds() throws Exception {
+        try (var log = new LogLines("proxy/tcpproxy");
+                var slowMember = listen();
+                var otherMember = listen();
+                var gateway = gateway(slowMember.getLocalPort(), otherMember.getLocalPort());
+                var client = connect(gateway)) {
+            client.getOutputStream().write(new byte[] {22, 3, 1, 1});
+            try (var held = slowMember.accept()) {
+                Await.await(
+                        "the endpoint is avoided",
+                        Duration.ofMillis(TIMEOUT_MILLIS),
+                        () -> log.lines.toString().contains("no response to a handshake"));
+                for (int i = 0; i < 2; i++) {
+                    try (var _ = connect(gateway)) {
+                        otherMember.accept().close();
+                    }
                 }
+
+                held.getOutputStream().write(5);
+
+                assertThat(client.getInputStream().read()).isEqualTo(5);
+                assertThat(log.lines).anyMatch(line -> line.startsWith("activated "));
             }
         }
-    }
-
-    @Test
-    void bytesThatMayHoldARequestAreNotAHandshake() {
-        var preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
-        var settings = "\0\0\6\4\0\0\0\0\0" + "\0\2\0\0\0\0";
-        var headers = "\0\0\1\1\4\0\0\0\1" + "x";
-        assertThat(List.of("", "PUT / HTTP/1.0\r\n\r\n", preface, preface + settings, preface + settings + headers))
-                .filteredOn(text -> Handshakes.isHandshakeOnly(ByteString.copyFromUtf8(text)))
-                .containsExactly(preface, preface + settings);
     }
 
     @Test
