@@ -29,6 +29,7 @@ final class FakeMember implements NodeFactory, NodeFactory.RunningMember {
     boolean leadershipTransferred;
     Runnable beforePublished = () -> {};
     Runnable onLeadershipTransfer = () -> {};
+    Runnable onLinger = () -> {};
     Supplier<List<ServerServiceDefinition>> services = List::of;
 
     FakeMember() {
@@ -69,7 +70,9 @@ final class FakeMember implements NodeFactory, NodeFactory.RunningMember {
     }
 
     @Override
-    public void lingerForQuorum(BooleanSupplier hasStreams) {}
+    public void lingerForQuorum(BooleanSupplier hasStreams) {
+        onLinger.run();
+    }
 
     @Override
     public void transferLeadership() throws InterruptedException {

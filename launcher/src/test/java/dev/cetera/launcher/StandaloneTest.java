@@ -114,6 +114,26 @@ final class StandaloneTest {
         assertThat(statusesDuringStop).containsExactly(200, 503);
     }
 
+    @Test
+    void aStoppingMemberServesButIsNotReadyOnItsClientPort() throws Exception {
+        var member = new FakeMember();
+        int port = freePort();
+        var config = withClientUrls("http://" + UNUSED_LOOPBACK + ":" + port);
+        var statuses = new ArrayList<Integer>();
+        try (var http = HttpClient.newHttpClient();
+                var cetera = startMember(config, member, _ -> {}, _ -> {})) {
+            cetera.awaitServing(60_000);
+            member.onLinger = () -> {
+                for (var path : List.of("/version", "/readyz", "/health")) {
+                    statuses.add(http.sendAsync(httpGet(port, path), BodyHandlers.discarding())
+                            .join()
+                            .statusCode());
+                }
+            };
+        }
+        assertThat(statuses).containsExactly(200, 503, 503);
+    }
+
     private static int freePort() throws IOException {
         try (var socket = new ServerSocket(0, 1, InetAddress.ofLiteral(UNUSED_LOOPBACK))) {
             return socket.getLocalPort();

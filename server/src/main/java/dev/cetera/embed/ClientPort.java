@@ -67,6 +67,8 @@ final class ClientPort implements AutoCloseable {
     /// Null until the member has started.
     private volatile @Nullable Services services;
 
+    private volatile boolean stopping;
+
     /// Binds the client URLs. Connections wait until [#serve].
     ClientPort(
             Config config,
@@ -156,7 +158,7 @@ final class ClientPort implements AutoCloseable {
                 member.interceptor()));
         node.health()
                 .addListener(() -> port.requestReconnects(node.availability().shouldClientsReconnect()));
-        var router = OpsRoutes.forClientPort(node, metrics, onLogLevelChange);
+        var router = OpsRoutes.forClientPort(node, metrics, onLogLevelChange, () -> stopping);
         port.serve(registry, config.profiling() == Profiling.SERVED ? OpsRoutes.withPprof(router) : router);
     }
 
@@ -199,6 +201,11 @@ final class ClientPort implements AutoCloseable {
     /// Closes the open connections.
     void disconnect() {
         port.disconnect();
+    }
+
+    /// Fails this port's readiness probes. etcd has closed the port by now, which warns a balancer that checks it.
+    void reportStopping() {
+        stopping = true;
     }
 
     /// Rejects new calls, waits for those in progress for at most the grace period, and closes the port.

@@ -286,6 +286,9 @@ final class MemberServer {
         // Transfer leadership first: disconnected clients fail over immediately, and many of them require a leader.
         transferLeadership();
         long startNanos = System.nanoTime();
+        if (clientListener != null) {
+            clientListener.reportStopping();
+        }
         if (member != null) {
             member.lingerForQuorum(metrics.grpc::hasOpenStreams);
         }

@@ -28,7 +28,13 @@ public final class OpsRoutes {
 
     /// Returns the routes of the client port, which include those of [#forMetricsPort].
     public static HttpRouter forClientPort(Node node, Metrics metrics, Consumer<LogLevel> onLogLevelChange) {
-        return forMetricsPort(node, metrics, () -> true)
+        return forClientPort(node, metrics, onLogLevelChange, () -> false);
+    }
+
+    /// As [#forClientPort(Node, Metrics, Consumer)], with readiness probes that fail while the member stops.
+    public static HttpRouter forClientPort(
+            Node node, Metrics metrics, Consumer<LogLevel> onLogLevelChange, BooleanSupplier stopping) {
+        return forMetricsPort(node, metrics, () -> !stopping.getAsBoolean())
                 .with(Map.of(
                         "/version",
                         VersionEndpoint.forClients(node),

@@ -127,7 +127,7 @@ final class ProbeEndpoint implements HttpRouter.Handler {
             case DATA_CORRUPTION -> isCorrupt() ? "alarm activated: CORRUPT" : node.divergence();
             case SERIALIZABLE_READ -> node.health().current().liveness() == Assessment.Verdict.PASS ? null : readError;
             case LINEARIZABLE_READ ->
-                readError == null && !servesClients.getAsBoolean() ? "the client port does not serve" : readError;
+                readError == null && !servesClients.getAsBoolean() ? "the member is starting or stopping" : readError;
             case NON_LEARNER -> node.isLearner() ? "not supported for learner" : null;
         };
     }
