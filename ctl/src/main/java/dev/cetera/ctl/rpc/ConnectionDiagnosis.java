@@ -33,7 +33,8 @@ public final class ConnectionDiagnosis {
     private static final byte[] HTTP2_PREFACE =
             "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0".getBytes(StandardCharsets.ISO_8859_1);
 
-    private static final String NO_RESPONSE_MESSAGE = "accepts connections but does not respond";
+    private static final String NO_RESPONSE_MESSAGE =
+            "accepts connections but does not respond; it hangs, or " + StartupResponse.REASON;
     private static final String CLOSED_IN_HANDSHAKE = ConnectFailures.WITHOUT_TLS + ", or " + StartupResponse.REASON;
     private static final int LENGTH_BYTES = 3;
     private static final int SETTINGS = 4;
