@@ -281,7 +281,7 @@
             <execution>
               <!-- For the modules that bin/ starts. Removes ACCP's signature, because the AOT cache omits signed jars.
                    Moves its library out of the jar, so that loading it needs no writable and executable directory.
-                   Keeps one HMAC test vector for each hash: ACCP checks them at each start, and all of them took a sixth
+                   Keeps one HMAC test vector for each hash: ACCP checks them at each start, and all of them took a tenth
                    of a command's CPU time. The unit tests use the published jar. -->
               <id>unpack-accp</id>
               <phase>package</phase>
