@@ -41,12 +41,12 @@ class ImportsTest {
             proxy.tcp proxy.grpc.call proxy.grpc.watch proxy.grpc proxy.v2
             embed training launcher
             lab.history lab.model lab.check lab.workload lab.proxy lab.cluster
-            lab.sim lab.sim.autopilot lab.sim.runner lab.fuzz lab.stats lab.clientbench lab.load
+            lab.sim lab.sim.autopilot lab.sim.readiness lab.sim.runner lab.fuzz lab.stats lab.clientbench lab.load
             lab.kubernetes lab.campaign lab.compare lab.failover lab.micro lab.upgrade lab.differential lab
             """.strip().split("\\s+", -1));
 
-    /// Imports that the order would allow, but that would join parts which are meant to be independent: a pattern of
-    /// importing packages, and a pattern of the packages that they must not import.
+    /// Imports that the order would allow, but that would join parts which are meant to be independent: a pattern
+    /// of importing packages, and a pattern of the packages that they must not import.
     private static final Map<String, String> FORBIDDEN = Map.of(
             // The file formats do not know each other.
             "wal|snap", "bolt|wal",

@@ -23,8 +23,8 @@ public final class Loop<T> {
     /// The maximum batch size. Bounds the delay of the items queued behind a batch.
     private static final int MAX_BATCH = 8192;
 
-    /// The largest batch that a producer processes itself. Under more load, the loop's thread works in parallel with
-    /// the producers and forms larger batches.
+    /// The largest batch that a producer processes itself. Under more load, the loop's thread works in parallel
+    /// with the producers and forms larger batches.
     private static final int MAX_INLINE_BATCH = 8;
 
     /// Processes one batch. An exception is fatal to the member: the loop stops and reports it.
@@ -45,8 +45,8 @@ public final class Loop<T> {
     /// Held while a started loop processes a batch.
     private final ReentrantLock batchLock = new ReentrantLock();
 
-    /// What a producer does at the end of its batch if the thread is parked. A single instance, so that a [BatchScope]
-    /// can deduplicate it.
+    /// What a producer does at the end of its batch if the thread is parked. A single instance, so that a
+    /// [BatchScope] can deduplicate it.
     private final Runnable dispatch;
 
     private volatile boolean stopped;
@@ -84,7 +84,8 @@ public final class Loop<T> {
         }
     }
 
-    /// Enqueues an item like [#offer], but does not wake the thread. For items that can wait until other work arrives.
+    /// Enqueues an item like [#offer], but does not wake the thread. For items that can wait until other work
+    /// arrives.
     public void offerWithoutWakeup(T item) {
         if (!stopped) {
             queue.add(item);
@@ -138,6 +139,10 @@ public final class Loop<T> {
     public void requestStop() {
         stopped = true;
         parker.unpark();
+    }
+
+    public boolean hasQueuedItems() {
+        return !queue.isEmpty();
     }
 
     private boolean isIdle() {

@@ -127,7 +127,8 @@ public final class FakeDisk implements Disk {
         };
     }
 
-    /// Returns the disk after kill -9: all writes are visible, but unsynced ones stay unsynced. Powers this one off.
+    /// Returns the disk after kill -9: all writes are visible, but unsynced ones stay unsynced. Powers this one
+    /// off.
     public synchronized FakeDisk kill() {
         poweredOff = true;
         return copy();
@@ -282,7 +283,8 @@ public final class FakeDisk implements Disk {
 
     // ---- faults ----
 
-    /// Counts an operation and lets it fail if it must. `partialEffect` is what a crash in its middle may have done.
+    /// Counts an operation and lets it fail if it must. `partialEffect` is what a crash in its middle may have
+    /// done.
     private void beginOperation(Path path, Runnable partialEffect) throws IOException {
         checkPoweredOn();
         operations++;
@@ -325,7 +327,7 @@ public final class FakeDisk implements Disk {
         return new FileSystemException(path.toString(), null, "Input/output error");
     }
 
-    private static FileSystemException diskFullError(Path path) {
+    public static FileSystemException diskFullError(Path path) {
         return new DiskFullException(path, "No space left on device");
     }
 

@@ -75,31 +75,37 @@ public final class Host implements SimChannel.Target {
         PeerClient peerClient(Host host);
 
         /// Called after the member starts and after each step of one of its engine stages.
-        void onStep(Host host) throws IOException;
+        default void onStep(Host host) throws IOException {}
 
         /// Returns whether the host is an initial member, and all peers that it can reach (at least one) know
         /// that it has published its client URLs.
-        boolean isKnownToPeers(Host host);
+        default boolean isKnownToPeers(Host host) {
+            return false;
+        }
 
         /// Called when the member starts serving clients.
-        void onServing(Host host);
+        default void onServing(Host host) {}
 
         /// Called when the member has stopped.
-        void onStopped(Host host);
+        default void onStopped(Host host) {}
 
         /// Called when the process has ended on a machine that still runs, and so refuses connections.
         default void onKilled(Host host) {}
 
         /// Called when the member has detected disk corruption and will never start again.
-        void onLost(Host host);
+        default void onLost(Host host) {}
 
         /// Returns whether the failure is damage that the member's next start repairs.
         default boolean isRepairable(Host host, Throwable failure) {
             return false;
         }
 
+        default int walSegmentBytes() {
+            return WAL_SEGMENT_BYTES;
+        }
+
         /// Counts an event of the key index.
-        void countIndexEvent(String event);
+        default void countIndexEvent(String event) {}
 
         /// Returns the error for a violated guarantee.
         AssertionError violation(String message);
@@ -109,6 +115,7 @@ public final class Host implements SimChannel.Target {
     public final MemberClock clock;
     public final HostScheduler scheduler;
     public final HostFaults faults;
+    public final DiskConditions diskConditions = new DiskConditions(this);
     private final Environment environment;
     private final EventQueue eventQueue;
     private final Trace trace;
@@ -377,7 +384,7 @@ public final class Host implements SimChannel.Target {
         var observedDisk = indexChecks.beforeStart(disk);
         faults.beforeStart();
         var feed = new WatchFeed();
-        var visibility = new VisibilityCheck(new StepDisk(observedDisk), feed, () -> {});
+        var visibility = new VisibilityCheck(new StepDisk(diskConditions.applyTo(observedDisk)), feed, () -> {});
         var files = snapshotFiles();
         Engine opened;
         try {
@@ -440,9 +447,9 @@ public final class Host implements SimChannel.Target {
         return true;
     }
 
-    /// Proposes, as an etcd member might, a permission without keys for a role that does not exist. It changes nothing,
-    /// but releases reject it for different reasons, so members wait for the release of the one that has just
-    /// restarted.
+    /// Proposes, as an etcd member might, a permission without keys for a role that does not exist. It changes
+    /// nothing, but releases reject it for different reasons, so members wait for the release of the one that has
+    /// just restarted.
     private static void proposeDisputedEntry(Engine proposingEngine) {
         var grant =
                 AuthRoleGrantPermissionRequest.newBuilder().setName("missing").setPerm(Permission.getDefaultInstance());
@@ -498,7 +505,7 @@ public final class Host implements SimChannel.Target {
     private NodeEnvironment nodeEnvironment(
             RaftTransport transport, PeerClient peerClient, TokenProvider tokens, Consumer<Throwable> fatal) {
         return NodeEnvironment.of(clock, transport, peerClient, SimServices.METRICS, random.nextLong(), fatal)
-                .withWalOptions(new WalOptions(WAL_SEGMENT_BYTES))
+                .withWalOptions(new WalOptions(environment.walSegmentBytes()))
                 .withLogLimits(simLimits.logLimits())
                 .withLimits(simLimits.nodeLimits())
                 .withPasswordHasher(PlainPasswordHasher.INSTANCE)

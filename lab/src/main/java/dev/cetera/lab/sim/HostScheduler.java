@@ -98,7 +98,7 @@ public final class HostScheduler {
     }
 
     boolean isWalStalled() {
-        return eventQueue.now() < walStalledUntil;
+        return eventQueue.now() < walStalledUntil || host.diskConditions.delays(Stage.WAL);
     }
 
     void slowDownDisk(long nanos) {
@@ -167,6 +167,7 @@ public final class HostScheduler {
 
     /// Ends the member's background thread, if it has one.
     public void finishBackgroundWork() {
+        host.diskConditions.finishBatches();
         if (simThread != null) {
             lockWaits += simThread.lockWaits();
             simThread.finish();
@@ -284,6 +285,8 @@ public final class HostScheduler {
         scheduledStages.remove(stage);
         if (eventQueue.now() < stalledUntil(stage)) {
             wake();
+        } else if (host.diskConditions.delays(stage)) {
+            host.diskConditions.startBatch(stage);
         } else if (stage == Stage.BOLT && isCommitBlocked()) {
             wake(stage);
         } else if (host.runBatch(stage)) {
@@ -296,8 +299,8 @@ public final class HostScheduler {
         }
     }
 
-    /// Returns whether the committer waits for a stalled WAL. Its commit then runs on a thread of its own, and holds
-    /// the backend's lock while the other loops continue.
+    /// Returns whether the committer waits for a stalled WAL. Its commit then runs on a thread of its own, and
+    /// holds the backend's lock while the other loops continue.
     private boolean isCommitBlocked() {
         if (simThread != null && simThread == blockedCommit) {
             return true;
@@ -348,23 +351,13 @@ public final class HostScheduler {
                     incarnation,
                     (20 + random.nextInt(random.nextInt(10) == 0 ? 50_000 : 1_000)) * EventQueue.MICROSECOND,
                     () -> {
-                        if (step(thread)) {
+                        if (thread.step()) {
                             stepLater(thread);
                         } else {
                             lockWaits += thread.lockWaits();
                             simThread = null;
                         }
                     });
-        }
-
-        private static boolean step(SimThread thread) throws Exception {
-            try {
-                return thread.step();
-            } catch (Exception | Error e) {
-                throw e;
-            } catch (Throwable e) {
-                throw new IllegalStateException(e);
-            }
         }
 
         Executors(int incarnation) {

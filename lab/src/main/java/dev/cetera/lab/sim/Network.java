@@ -23,15 +23,19 @@ import org.jspecify.annotations.Nullable;
 public final class Network {
     /// Observes each outgoing message, and may replace it to simulate an injected bug.
     public interface Tap {
-        Message onSend(Host from, Message message);
+        default Message onSend(Host from, Message message) {
+            return message;
+        }
 
         /// Returns forged replies that are delivered to the sender immediately.
-        List<Message> forgedReplies(Message message);
+        default List<Message> forgedReplies(Message message) {
+            return List.of();
+        }
 
-        void onReceive(Message message);
+        default void onReceive(Message message) {}
 
         /// Called after the last chunk of a snapshot has arrived, just before the member installs it.
-        void beforeSnapshotInstall(Host to);
+        default void beforeSnapshotInstall(Host to) {}
     }
 
     /// How long a host's old URLs keep working after a move. By then, reachable members have persisted the new
@@ -152,7 +156,7 @@ public final class Network {
         }
     }
 
-    void slowDown(Host from, Host to, long nanos) {
+    public void slowDown(Host from, Host to, long nanos) {
         route(from, to).extraNanos = nanos;
     }
 
@@ -213,7 +217,7 @@ public final class Network {
     }
 
     /// Closes the connections of a process that has ended, after the messages that are in flight.
-    void onProcessEnded(Host ended, List<Host> hosts) {
+    public void onProcessEnded(Host ended, List<Host> hosts) {
         hosts.stream()
                 .filter(peer -> peer.isUp() && !route(ended, peer).cut)
                 .forEach(peer -> refuseConnections(ended, peer));

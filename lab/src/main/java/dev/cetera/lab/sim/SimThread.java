@@ -19,7 +19,7 @@ public final class SimThread {
 
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
-    /// The interval at which the worker polls whether the simulation thread is blocked on a lock.
+    /// The default interval at which the worker polls whether the simulation thread is blocked on a lock.
     private static final long POLL_NANOS = 20_000;
 
     private static final class Worker extends Thread {
@@ -34,6 +34,7 @@ public final class SimThread {
 
     private final Thread simulation = Thread.currentThread();
     private final Worker worker;
+    private final long pollNanos;
 
     /// Whether it is the worker's turn. The simulation thread sets it, and the worker clears it.
     private volatile boolean workerRunning;
@@ -53,6 +54,11 @@ public final class SimThread {
     private int lockWaits;
 
     SimThread(Runnable work) {
+        this(work, POLL_NANOS);
+    }
+
+    SimThread(Runnable work, long pollNanos) {
+        this.pollNanos = pollNanos;
         worker = new Worker(this, () -> run(work));
     }
 
@@ -69,7 +75,8 @@ public final class SimThread {
         }
     }
 
-    /// Marks a yield point before a visible effect. A worker thread waits here for its turn; other threads continue.
+    /// Marks a yield point before a visible effect. A worker thread waits here for its turn; other threads
+    /// continue.
     static void yieldPoint() {
         if (Thread.currentThread() instanceof Worker worker && !worker.simThread.isAtomic) {
             worker.simThread.pause();
@@ -116,7 +123,7 @@ public final class SimThread {
     /// @return true if the worker must run out of turn because the simulation thread is blocked on its lock
     private boolean awaitResume() {
         while (!workerRunning) {
-            LockSupport.parkNanos(this, POLL_NANOS);
+            LockSupport.parkNanos(this, pollNanos);
             if (!workerRunning && isSimulationBlocked() && isSimulationBlockedOnWorker()) {
                 return true;
             }
@@ -124,7 +131,8 @@ public final class SimThread {
         return false;
     }
 
-    /// Checks cheaply whether the simulation thread is blocked. May still return true just after the lock was released.
+    /// Checks cheaply whether the simulation thread is blocked. May still return true just after the lock was
+    /// released.
     private boolean isSimulationBlocked() {
         return LockSupport.getBlocker(simulation) instanceof AbstractOwnableSynchronizer
                 || simulation.getState() == Thread.State.BLOCKED;
@@ -140,14 +148,15 @@ public final class SimThread {
     /// Runs the worker up to its next yield point.
     ///
     /// @return false if the work has finished
-    /// @throws Throwable if the work threw it
-    boolean step() throws Throwable {
+    /// @throws Exception if the work threw it
+    boolean step() throws Exception {
         resumeWorker();
-        var error = failure;
-        if (finished && error != null) {
-            throw error;
-        }
-        return !finished;
+        return switch (finished ? failure : null) {
+            case null -> !finished;
+            case Exception exception -> throw exception;
+            case Error error -> throw error;
+            case Throwable other -> throw new IllegalStateException(other);
+        };
     }
 
     private void resumeWorker() {

@@ -123,15 +123,4 @@ final class AutopilotWorld implements Network.Tap {
         processOf(from).deployment.invariants.onSent(from, message);
         return message;
     }
-
-    @Override
-    public List<Message> forgedReplies(Message message) {
-        return List.of();
-    }
-
-    @Override
-    public void onReceive(Message message) {}
-
-    @Override
-    public void beforeSnapshotInstall(Host to) {}
 }

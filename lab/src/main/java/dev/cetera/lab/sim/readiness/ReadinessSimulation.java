@@ -1,0 +1,154 @@
+package dev.cetera.lab.sim.readiness;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.ceterapb.ClusterStatusRequest;
+import dev.cetera.api.ceterapb.ClusterStatusResponse;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.PutResponse;
+import dev.cetera.http.Request;
+import dev.cetera.http.ops.OpsRoutes;
+import dev.cetera.lab.sim.EventQueue;
+import dev.cetera.lab.sim.Host;
+import dev.cetera.metrics.Metrics;
+import dev.cetera.node.CompletableFutures;
+import dev.cetera.node.Node;
+import io.netty.handler.codec.http.EmptyHttpHeaders;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.function.Function;
+
+/// Checks the promise of readiness in one [FaultState], 20 seconds after its faults have begun:
+///
+/// - If all voters pass `/readyz`, or one reports a failure tolerance above 0, then any voter can be killed, and a
+///   write at each other ready voter completes within the request timeout.
+/// - If a write completes, at least one voter is ready.
+/// - With faults that etcd's probes accept and that do no harm, all are ready, and the tolerance is the full one.
+///
+/// Each kill gets a run of its own. Confined to one thread.
+public final class ReadinessSimulation {
+    private static final long SETTLE_TIME = 20 * EventQueue.SECOND;
+    private static final long REQUEST_TIMEOUT = 7 * EventQueue.SECOND;
+
+    /// The timeout of kubeadm's probes.
+    private static final long PROBE_TIMEOUT = 15 * EventQueue.SECOND;
+
+    private static final long WRITE_INTERVAL = 200 * EventQueue.MILLISECOND;
+    private static final Metrics METRICS = new Metrics(Metrics.Detail.BASIC);
+    private static final Request READYZ =
+            new Request("GET", "/readyz", "", EmptyHttpHeaders.INSTANCE, ByteString.EMPTY);
+    private static final PutRequest PUT = PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("key"))
+            .setValue(ByteString.copyFrom(new byte[1000]))
+            .build();
+
+    private final FaultState state;
+    private final FaultyCluster cluster;
+
+    private ReadinessSimulation(FaultState state, FaultyCluster cluster) {
+        this.state = state;
+        this.cluster = cluster;
+    }
+
+    /// Checks a state.
+    ///
+    /// @return whether the members promised that any one can stop, and that was tested
+    /// @throws AssertionError if a rule is violated
+    public static boolean check(FaultState state) throws Exception {
+        for (int victim = 0; victim < state.voters(); victim++) {
+            try (var cluster = new FaultyCluster(state)) {
+                if (!new ReadinessSimulation(state, cluster).run(victim)) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    private boolean run(int victim) throws Exception {
+        cluster.start();
+        cluster.injectFaults();
+        if (state.hasWrites()) {
+            writePeriodically(0);
+        }
+        cluster.runFor(SETTLE_TIME);
+        var ready = passing(cluster.voters(), PROBE_TIMEOUT, ReadinessSimulation::probe);
+        int tolerance = highestTolerance();
+        var observed = "the voters " + ready + " are ready, and the tolerance is " + tolerance;
+        boolean areAllReady = ready.size() == state.voters();
+        if (state.isHarmless() && (!areAllReady || tolerance != state.voters() / 2)) {
+            throw cluster.violation("the faults are harmless, but only " + observed);
+        }
+        if (ready.isEmpty()
+                && !passing(cluster.voters(), REQUEST_TIMEOUT, ReadinessSimulation::put)
+                        .isEmpty()) {
+            throw cluster.violation("a write completes, but no voter is ready");
+        }
+        if ((!areAllReady && tolerance == 0) || state.hasUnobservableDisk()) {
+            return false;
+        }
+        var stopped = cluster.voters().get(victim);
+        stopped.kill();
+        var others = ready.stream().filter(host -> host != stopped).toList();
+        var writing = passing(others, REQUEST_TIMEOUT, ReadinessSimulation::put);
+        if (!writing.equals(others)) {
+            throw cluster.violation(observed + ", but without " + stopped + " writes complete only at " + writing);
+        }
+        return true;
+    }
+
+    private void writePeriodically(int count) {
+        var _ = call(cluster.voters().get(count % state.voters()), ReadinessSimulation::put);
+        cluster.eventQueue.schedule(WRITE_INTERVAL, () -> writePeriodically(count + 1));
+    }
+
+    private int highestTolerance() throws Exception {
+        var statuses = callAll(
+                cluster.voters(),
+                REQUEST_TIMEOUT,
+                node -> CompletableFutures.<ClusterStatusResponse>of(
+                        callback -> node.clusterStatus(ClusterStatusRequest.getDefaultInstance(), callback)));
+        return statuses.values().stream()
+                .mapToInt(ClusterStatusResponse::getFailureTolerance)
+                .max()
+                .orElse(0);
+    }
+
+    private List<Host> passing(List<Host> hosts, long timeoutNanos, Function<Node, CompletableFuture<Boolean>> request)
+            throws Exception {
+        var results = callAll(hosts, timeoutNanos, request);
+        return hosts.stream().filter(host -> results.getOrDefault(host, false)).toList();
+    }
+
+    /// Returns the responses that arrive within the timeout.
+    private <T> Map<Host, T> callAll(List<Host> hosts, long timeoutNanos, Function<Node, CompletableFuture<T>> request)
+            throws Exception {
+        var results = new HashMap<Host, T>();
+        var calls = hosts.stream()
+                .filter(Host::isUp)
+                .map(host -> call(host, request).thenAccept(result -> results.put(host, result)))
+                .toList();
+        var _ = cluster.runUntil(timeoutNanos, () -> calls.stream().allMatch(Future::isDone));
+        return Map.copyOf(results);
+    }
+
+    private static <T> CompletableFuture<T> call(Host host, Function<Node, CompletableFuture<T>> request) {
+        var node = new CompletableFuture<Node>();
+        host.schedule(host.incarnation(), 0, () -> node.complete(host.node()));
+        return node.thenCompose(request);
+    }
+
+    private static CompletableFuture<Boolean> probe(Node node) {
+        var passes = new CompletableFuture<Boolean>();
+        OpsRoutes.forMetricsPort(node, METRICS, () -> true)
+                .serve(READYZ, response -> passes.complete(response.status() == 200));
+        return passes;
+    }
+
+    private static CompletableFuture<Boolean> put(Node node) {
+        return CompletableFutures.<PutResponse>of(callback -> node.put(PUT, callback))
+                .thenApply(_ -> true);
+    }
+}
