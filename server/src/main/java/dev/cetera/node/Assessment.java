@@ -7,34 +7,51 @@ import java.util.List;
 /// @param liveness whether its backend completes its commits, without which etcd fails its liveness probes
 /// @param service whether it has a leader that commits, and a backend that makes progress
 /// @param durability whether it makes entries durable, and so counts towards the quorum
+/// @param isWithdrawn whether it is not ready because of a fault that would stop writes if another member stopped
 /// @param hasStalledDisk whether its WAL or backend is hung or full, even if memory still hides that
 /// @param faults its faults, each as the end of the sentence "The member is ..."
 /// @param cutLinks the peers that other members reach and this one does not
 /// @param stalledMembers the members that are known to make no entries durable, possibly including this one
+/// @param unreliableMembers the members whose disks it has found too slow or full, possibly including this one
 /// @param successors the voters that could lead next, best first; empty unless this member is the leader
 
 public record Assessment(
         Verdict liveness,
         Verdict service,
         Verdict durability,
+        boolean isWithdrawn,
         boolean hasStalledDisk,
         List<String> faults,
         List<Long> cutLinks,
         List<Long> stalledMembers,
+        List<Long> unreliableMembers,
         List<Long> successors) {
-    public static final Assessment HEALTHY =
-            new Assessment(Verdict.PASS, Verdict.PASS, Verdict.PASS, false, List.of(), List.of(), List.of(), List.of());
+    public static final Assessment HEALTHY = new Assessment(
+            Verdict.PASS,
+            Verdict.PASS,
+            Verdict.PASS,
+            false,
+            false,
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of());
 
     /// The result of one check, from best to worst.
     public enum Verdict {
         PASS,
-        /// A disk operation is overdue. A probe waits for it, as it does in etcd, because the disk may only be slow.
+        /// A disk operation is overdue. A probe waits for it, as it does in etcd, because the disk may only be
+        /// slow.
         PENDING,
         FAIL
     }
 
     /// Returns whether the member can serve and counts towards the quorum.
     public Verdict readiness() {
+        if (isWithdrawn) {
+            return Verdict.FAIL;
+        }
         return service.compareTo(durability) > 0 ? service : durability;
     }
 }

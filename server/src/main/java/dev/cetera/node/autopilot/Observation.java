@@ -1,9 +1,12 @@
 package dev.cetera.node.autopilot;
 
+import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.api.etcdserverpb.AlarmMember;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /// The cluster as one member has just seen it: the only input of [Planner]. Immutable.
 ///
@@ -41,13 +44,33 @@ record Observation(
         return membersMatching(member -> member.isVoter() && member.isHealthy()).size();
     }
 
-    /// Returns how many healthy voters can fail without a loss of the quorum; negative if it is lost.
+    /// Returns how many voters can fail before writes stop at another; negative if they may have stopped. Once a
+    /// link is cut, a voter without faults must remain to lead.
     int failureTolerance() {
-        return healthyVoters() - quorum(voters().size());
+        var unreliable = reports(members)
+                .flatMap(report -> report.getUnreliableIDsList().stream())
+                .toList();
+        var reliable =
+                membersMatching(member -> member.isVoter() && member.isHealthy() && !unreliable.contains(member.id()));
+        int spare = reliable.size() - quorum(voters().size());
+        var voterIds = voters().stream().map(ObservedMember::id).toList();
+        if (reports(reliable).allMatch(report -> Collections.disjoint(report.getCutLinkIDsList(), voterIds))) {
+            return spare;
+        }
+        return Math.min(
+                spare,
+                (int) reports(reliable)
+                                .filter(report -> report.getFaultsCount() == 0)
+                                .count()
+                        - 1);
+    }
+
+    private static Stream<MemberReport> reports(List<ObservedMember> observed) {
+        return observed.stream().flatMap(member -> Stream.ofNullable(member.report()));
     }
 
     boolean hasQuorum() {
-        return leader != 0 && failureTolerance() >= 0;
+        return leader != 0 && healthyVoters() >= quorum(voters().size());
     }
 
     /// Like [#hasQuorum], but also counts the voters that still acknowledge entries although their backend hangs.

@@ -102,6 +102,8 @@ public final class Observer {
                 .setStalled(isBehind.getAsBoolean() || health.hasStalledDisk())
                 .addAllFaults(state.health().faults())
                 .addAllStalledIDs(health.stalledMembers())
+                .addAllUnreliableIDs(health.unreliableMembers())
+                .addAllCutLinkIDs(health.cutLinks())
                 .addAllSuccessorIDs(health.successors())
                 .setClusterID(state.clusterId())
                 .addAllHistory(clusterHistory.members())
@@ -166,8 +168,8 @@ public final class Observer {
                 .toList();
     }
 
-    /// Restores the names under which members were added, from the history of any member. Snapshots contain only the
-    /// names that are published.
+    /// Restores the names under which members were added, from the history of any member. Snapshots contain only
+    /// the names that are published.
     private static List<ObservedMember> withNames(List<ObservedMember> observed) {
         var names = new HashMap<Long, String>();
         observed.stream()

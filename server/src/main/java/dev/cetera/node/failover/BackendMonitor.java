@@ -6,16 +6,21 @@ final class BackendMonitor {
     private final Thresholds thresholds;
     private final StallCounter commit = new StallCounter();
     private final StallCounter backlog = new StallCounter();
+    private final OverdueSyncs overdueSyncs;
+    private final StallCounter full = new StallCounter();
     private long promptTicks = Integer.MAX_VALUE;
 
     BackendMonitor(BackendState backend, Thresholds thresholds) {
         this.backend = backend;
         this.thresholds = thresholds;
+        this.overdueSyncs = new OverdueSyncs(thresholds.hung() / 2, thresholds);
     }
 
     void tick() {
         long step = backend.commitStep();
         commit.tick(step != 0, step);
+        overdueSyncs.tick(step);
+        full.tick(backend.isDiskFull(), 0);
         // On a full disk, commits are attempted and fail.
         backlog.tick(backend.isBackendBusy(), backend.backendProgress() + (backend.isDiskFull() ? 0 : step));
         promptTicks = stalledTicks() >= thresholds.linkTimeout() ? 0 : promptTicks + 1;
@@ -41,6 +46,16 @@ final class BackendMonitor {
     /// Returns whether the backend accepts writes, and has not stalled recently.
     boolean isPrompt() {
         return promptTicks >= thresholds.settle() && !backend.isBackendBusy() && !backend.isDiskFull();
+    }
+
+    /// Returns whether commits, which take two syncs, keep exceeding the request timeout.
+    boolean isTooSlow() {
+        return overdueSyncs.isLasting();
+    }
+
+    /// Returns whether the disk has been full for the request timeout, even if memory still hides that.
+    boolean staysFull() {
+        return full.ticks() >= thresholds.hung();
     }
 
     boolean isDiskFull() {

@@ -4,7 +4,8 @@ import java.util.ArrayDeque;
 
 /// Times raft's writes to the WAL. Confined to the "raft" loop.
 final class DiskMonitor {
-    /// Entries are applied early once a write has taken this long, which is twice etcd's advice for the p99 of a sync.
+    /// Entries are applied early once a write has taken this long, which is twice etcd's advice for the p99 of a
+    /// sync.
     private static final long DELAY_NANOS = 20_000_000;
 
     /// How long that continues after the last such write.
@@ -19,21 +20,23 @@ final class DiskMonitor {
     /// The disk is reported as slow from this score on, until the score is 0.
     private static final int SLOW_SCORE = 100;
 
-    private record Write(long sequence, long startNanos) {}
+    private record Write(long sequence, boolean needsSync, long startNanos) {}
 
     private final ArrayDeque<Write> pending = new ArrayDeque<>();
+    private final OverdueSyncs overdueSyncs;
     private long delayedUntilNanos;
     private long stalledTicks;
     private long promptTicks = Integer.MAX_VALUE;
     private int score;
     private boolean isSlow;
 
-    DiskMonitor(long nowNanos) {
+    DiskMonitor(long nowNanos, Thresholds thresholds) {
+        overdueSyncs = new OverdueSyncs(thresholds.election(), thresholds);
         delayedUntilNanos = nowNanos;
     }
 
-    void onWrite(long sequence, long nowNanos) {
-        pending.add(new Write(sequence, nowNanos));
+    void onWrite(long sequence, boolean needsSync, long nowNanos) {
+        pending.add(new Write(sequence, needsSync, nowNanos));
     }
 
     void onDurable(long sequence, long nowNanos) {
@@ -47,6 +50,11 @@ final class DiskMonitor {
     void tick(long nowNanos) {
         boolean isLate = oldestAge(nowNanos) >= SLOW_NANOS;
         stalledTicks = pending.isEmpty() ? 0 : stalledTicks + 1;
+        overdueSyncs.tick(pending.stream()
+                .filter(Write::needsSync)
+                .mapToLong(Write::sequence)
+                .findFirst()
+                .orElse(0));
         promptTicks = isLate ? 0 : promptTicks + 1;
         score = Math.clamp(score + (isLate ? SLOW_TICK_SCORE : -1L), 0, SLOW_SCORE);
         isSlow = isSlow ? score > 0 : score == SLOW_SCORE;
@@ -67,6 +75,11 @@ final class DiskMonitor {
     /// Returns the ticks for which writes have been pending and none has completed.
     long stalledTicks() {
         return stalledTicks;
+    }
+
+    /// Returns whether syncs keep exceeding the election timeout, so that this member's votes would come too late.
+    boolean isTooSlow() {
+        return overdueSyncs.isLasting();
     }
 
     /// Returns the ticks since a write was last slow.

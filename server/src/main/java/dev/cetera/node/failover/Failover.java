@@ -5,6 +5,7 @@ import dev.cetera.config.FeatureGate;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.FailoverMetrics;
+import dev.cetera.node.Assessment.Verdict;
 import dev.cetera.node.Availability;
 import dev.cetera.node.Availability.State;
 import dev.cetera.node.MemberHealth;
@@ -103,6 +104,18 @@ public final class Failover {
         monitor.links.onMessage(message);
     }
 
+    /// Returns the message that raft gets in place of a received one. A stalled member confirms no reads for an
+    /// etcd leader, whose probes would otherwise pass while it commits nothing.
+    public Message filter(Message message) {
+        if (message instanceof Message.Heartbeat heartbeat
+                && monitor.durability() == Verdict.FAIL
+                && !transport.supportsFailover(heartbeat.from())) {
+            return new Message.Heartbeat(
+                    heartbeat.to(), heartbeat.from(), heartbeat.term(), heartbeat.commit(), Message.NO_CONTEXT);
+        }
+        return message;
+    }
+
     public void onDisconnected(Raft raft, long peer) {
         monitor.links.onDisconnected(peer);
         if (isEnabled && raft.forgetLeader(peer)) {
@@ -112,8 +125,8 @@ public final class Failover {
         }
     }
 
-    public void onWrite(long sequence) {
-        monitor.wal.onWrite(sequence, time.nanos());
+    public void onWrite(long sequence, boolean needsSync) {
+        monitor.wal.onWrite(sequence, needsSync, time.nanos());
     }
 
     public void onDurable(long sequence) {
@@ -188,7 +201,8 @@ public final class Failover {
         if (peers.isEmpty() || peers.size() > HealthReport.MAX_PEERS) {
             return;
         }
-        var report = monitor.report(raft, isFitToLead.getAsBoolean());
+        var report = monitor.report(
+                raft, isFitToLead.getAsBoolean(), health.current().readiness() != Verdict.FAIL);
         if (++ticksSinceReport < thresholds.report() && report.equals(lastReport)) {
             return;
         }

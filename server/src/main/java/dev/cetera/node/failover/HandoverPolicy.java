@@ -99,20 +99,13 @@ final class HandoverPolicy {
     }
 
     private void forLink(Raft raft) {
-        var cut = links.peers().stream().filter(this::isCut).toList();
+        var cut = links.peers().stream().filter(links::isCut).toList();
         if (!cut.isEmpty()) {
             transfer(
                     raft,
                     id -> successors.reportsReaching(id, cut),
                     "this member has no link to member " + MemberId.text(cut.getFirst()));
         }
-    }
-
-    /// A peer that has just started may connect to another member first.
-    private boolean isCut(long peer) {
-        long cutTicks = links.cutTicks(peer);
-        boolean wasConnected = links.silentTicks(peer) - cutTicks <= thresholds.election();
-        return cutTicks > (wasConnected ? thresholds.cutDelay() : thresholds.settle());
     }
 
     /// Transfers the leadership to the best voter that is fit and suitable, if there is one.

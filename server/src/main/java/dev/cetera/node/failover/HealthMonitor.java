@@ -24,6 +24,8 @@ import java.util.stream.Stream;
 ///   that acknowledges nothing for as long, which covers etcd members.
 /// - Until a hung backend blocks writes, its member is part of the quorum. It is not ready, and does not count towards
 ///   the failure tolerance.
+/// - A member is *unreliable* when a disk is too slow for an election or a write, or stays full. It is part of the
+///   quorum, but does not count towards the failure tolerance. [Redundancy] decides whether it is ready.
 /// - A link that delivers parts of a message is up. Heartbeats and reports wait behind a large message.
 ///
 /// Confined to the "raft" loop, except [#onLeaderCommit].
@@ -38,6 +40,7 @@ final class HealthMonitor {
     private final Thresholds thresholds;
     private final RaftTransport transport;
     private final TimeSource time;
+    private final Redundancy redundancy;
     private final StallCounter uncommitted = new StallCounter();
     private State state = State.SERVING;
 
@@ -67,8 +70,9 @@ final class HealthMonitor {
         this.thresholds = thresholds;
         this.transport = environment.transport();
         this.time = environment.time();
-        this.links = new PeerLinks(self, thresholds.linkTimeout());
-        this.wal = new DiskMonitor(time.nanos());
+        this.links = new PeerLinks(self, thresholds);
+        this.redundancy = new Redundancy(self, links);
+        this.wal = new DiskMonitor(time.nanos(), thresholds);
         this.backend = new BackendMonitor(backendState, thresholds);
         this.successors = new Successors(links, transport, thresholds);
     }
@@ -149,7 +153,8 @@ final class HealthMonitor {
         return raft.quorumValue(id -> counts.test(id) ? 1 : 0) > 0;
     }
 
-    /// Returns whether the leader can commit nothing, although members with hung disks still confirm its leadership.
+    /// Returns whether the leader can commit nothing, although members with hung disks still confirm its
+    /// leadership.
     private boolean isCommitBlocked(Raft raft, List<Long> stalled) {
         var status = raft.status();
         if (uncommitted.ticks() >= thresholds.hung()) {
@@ -166,7 +171,7 @@ final class HealthMonitor {
     // Whether members count towards the quorum
 
     /// A member with a hung backend acknowledges entries until its memory for them is full.
-    private Verdict durability() {
+    Verdict durability() {
         return verdict(
                 Math.max(wal.stalledTicks(), backend.blocksWrites() ? backend.stalledTicks() : 0), thresholds.hung());
     }
@@ -195,8 +200,16 @@ final class HealthMonitor {
         return List.copyOf(stalled);
     }
 
+    private List<Long> unreliableMembers() {
+        boolean isUnreliable = wal.isTooSlow() || backend.isTooSlow() || backend.staysFull();
+        return Stream.concat(
+                        links.peers().stream().filter(links::acknowledgesLate),
+                        isUnreliable ? Stream.of(self) : Stream.empty())
+                .toList();
+    }
+
     boolean hasSlowDisk() {
-        return wal.isSlow() || (hasStalledDisk() && !backend.isDiskFull());
+        return wal.isSlow() || backend.isTooSlow() || (hasStalledDisk() && !backend.isDiskFull());
     }
 
     // Results
@@ -206,15 +219,14 @@ final class HealthMonitor {
     /// @param isCutOff whether the member redirects its clients for lack of a leader
     Assessment assess(Raft raft, boolean isCutOff) {
         var stalled = stalledMembers();
-        var cutLinks = links.peers().stream()
-                .filter(peer -> links.cutTicks(peer) >= thresholds.settle())
-                .toList();
+        var unreliable = unreliableMembers();
+        var cutLinks = links.peers().stream().filter(links::isCut).toList();
         boolean isCommitBlocked = isCommitBlocked(raft, stalled);
         var faults = new ArrayList<String>();
         if (hasSlowDisk()) {
             faults.add("on a slow or hung disk");
         }
-        if (durability() == Verdict.FAIL) {
+        if (durability() == Verdict.FAIL || backend.staysFull()) {
             faults.add(backend.isDiskFull() ? "out of disk space" : "unable to make entries durable");
         } else if (isCommitBlocked) {
             faults.add("without a quorum that can commit writes");
@@ -224,22 +236,32 @@ final class HealthMonitor {
                 verdict(backend.commitTicks(), thresholds.dead()),
                 isCutOff || isCommitBlocked ? Verdict.FAIL : verdict(backend.stalledTicks(), thresholds.hung()),
                 durability(),
+                (unreliable.contains(self) && redundancy.isWithdrawnForDisk(raft))
+                        || (!cutLinks.isEmpty() && redundancy.isWithdrawnForLinks(raft)),
                 hasStalledDisk(),
                 List.copyOf(faults),
                 cutLinks,
                 stalled,
+                unreliable,
                 raft.status().role() == Role.LEADER ? successors.ranking(raft) : List.of());
     }
 
     /// Returns the report for the peers.
     ///
     /// @param isFitToLead false if the member has a fault that this class does not observe
-    HealthReport report(Raft raft, boolean isFitToLead) {
+    HealthReport report(Raft raft, boolean isFitToLead, boolean isReady) {
         boolean isServing = hasHadLeader && state == State.SERVING;
         boolean hasPromptDisks = wal.promptTicks() >= thresholds.election() && backend.isPrompt();
         // A new leader renews no lease until it has applied the earlier entries.
         boolean canLead = isServing && hasPromptDisks && applyLagTicks <= 1 && isFitToLead;
         boolean isBlocked = raft.status().role() == Role.LEADER && isCommitBlocked(raft, stalledMembers());
-        return new HealthReport(isServing, canLead, isBlocked, links.heard(), links.connected(), observedStalls());
+        return new HealthReport(
+                isServing,
+                canLead,
+                isBlocked,
+                isServing && isReady,
+                links.heard(),
+                links.connected(),
+                observedStalls());
     }
 }

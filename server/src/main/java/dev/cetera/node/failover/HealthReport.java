@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// @param isServing whether it is in contact with a leader, or leads a quorum
 /// @param canLead whether it would serve promptly as the leader
 /// @param isCommitBlocked whether it is a leader that can commit nothing
+/// @param isReady whether it assesses itself as ready; always false from older builds
 /// @param heard the peers from which it receives messages
 /// @param connected those of them that also receive its own
 /// @param stalled the members that it has itself observed to make no entries durable
@@ -21,6 +22,7 @@ record HealthReport(
         boolean isServing,
         boolean canLead,
         boolean isCommitBlocked,
+        boolean isReady,
         List<Long> heard,
         List<Long> connected,
         List<Long> stalled) {
@@ -30,10 +32,19 @@ record HealthReport(
     private static final int SERVING = 1;
     private static final int CAN_LEAD = 2;
     private static final int COMMIT_BLOCKED = 4;
+    private static final int READY = 8;
+
+    /// Returns whether the sender of this report is connected to all other `members`.
+    boolean reaches(long sender, List<Long> members) {
+        return members.stream().allMatch(id -> id == sender || connected.contains(id));
+    }
 
     byte[] encode() {
         var out = ByteBuffer.allocate(4 + Long.BYTES * (heard.size() + connected.size() + stalled.size()));
-        out.put((byte) ((isServing ? SERVING : 0) | (canLead ? CAN_LEAD : 0) | (isCommitBlocked ? COMMIT_BLOCKED : 0)));
+        out.put((byte) ((isServing ? SERVING : 0)
+                | (canLead ? CAN_LEAD : 0)
+                | (isCommitBlocked ? COMMIT_BLOCKED : 0)
+                | (isReady ? READY : 0)));
         for (var ids : List.of(heard, connected, stalled)) {
             out.put((byte) ids.size());
             ids.forEach(out::putLong);
@@ -50,6 +61,7 @@ record HealthReport(
                     (flags & SERVING) != 0,
                     (flags & CAN_LEAD) != 0,
                     (flags & COMMIT_BLOCKED) != 0,
+                    (flags & READY) != 0,
                     readIds(in),
                     readIds(in),
                     in.hasRemaining() ? readIds(in) : List.of());

@@ -22,7 +22,7 @@ final class PeerLinks {
     private static final long NEVER = Integer.MIN_VALUE;
 
     /// The ticks of the latest events on one link.
-    private static final class Link {
+    private final class Link {
         long heard = NEVER;
         long raftHeard = NEVER;
         long reported = NEVER;
@@ -41,20 +41,24 @@ final class PeerLinks {
         /// At the leader: the ticks for which the peer has lacked entries and acknowledged none.
         final StallCounter unacknowledged = new StallCounter();
 
+        final OverdueSyncs acknowledgments = new OverdueSyncs(thresholds.election(), thresholds);
+
         @Nullable
         HealthReport report;
     }
 
     private final long self;
+    private final Thresholds thresholds;
     private final int timeoutTicks;
     private final Map<Long, Link> links = new TreeMap<>();
     private final Set<Long> partialSenders = ConcurrentHashMap.newKeySet();
     private ConfState conf = ConfState.NONE;
     private long now;
 
-    PeerLinks(long self, int timeoutTicks) {
+    PeerLinks(long self, Thresholds thresholds) {
         this.self = self;
-        this.timeoutTicks = timeoutTicks;
+        this.thresholds = thresholds;
+        this.timeoutTicks = thresholds.linkTimeout();
     }
 
     void onMessage(Message message) {
@@ -125,7 +129,9 @@ final class PeerLinks {
         }
         links.forEach((id, link) -> {
             long match = raft.matchIndex(id);
-            link.unacknowledged.tick(isLeader && match < raft.lastIndex(), match);
+            boolean lacksEntries = isLeader && match < raft.lastIndex();
+            link.unacknowledged.tick(lacksEntries, match);
+            link.acknowledgments.tick(lacksEntries ? match + 1 : 0);
             if (isConnected(id) || !anyReport(report -> report.connected().contains(id))) {
                 link.intact = now;
             }
@@ -155,7 +161,14 @@ final class PeerLinks {
         return link == null ? 0 : link.unacknowledged.ticks();
     }
 
-    /// Returns whether the peer's process seems to have ended. A connection that fails after a silence shows nothing.
+    /// Returns whether `peer` keeps needing over an election timeout to acknowledge this leader's entries.
+    boolean acknowledgesLate(long peer) {
+        var link = links.get(peer);
+        return link != null && link.acknowledgments.isLasting();
+    }
+
+    /// Returns whether the peer's process seems to have ended. A connection that fails after a silence shows
+    /// nothing.
     boolean hasExited(long peer) {
         var link = links.get(peer);
         return link != null && link.isDown && link.wasUpWhenRefused;
@@ -169,6 +182,14 @@ final class PeerLinks {
     long cutTicks(long peer) {
         var link = links.get(peer);
         return link == null ? 0 : now - link.intact;
+    }
+
+    /// Returns whether the link is cut. A peer that has just started gets longer, because it may connect to another
+    /// member first.
+    boolean isCut(long peer) {
+        long cutTicks = cutTicks(peer);
+        boolean wasConnected = silentTicks(peer) - cutTicks <= thresholds.election();
+        return cutTicks > (wasConnected ? thresholds.cutDelay() : thresholds.settle());
     }
 
     /// Returns the latest report of a peer, or null if it has sent none within the timeout.

@@ -49,10 +49,7 @@ final class Successors {
     /// Returns whether a peer reports that it could lead, and is connected to all of `members`.
     boolean reportsReaching(long peer, List<Long> members) {
         var report = links.report(peer);
-        return report != null
-                && report.canLead()
-                && members.stream()
-                        .allMatch(id -> id == peer || report.connected().contains(id));
+        return report != null && report.canLead() && report.reaches(peer, members);
     }
 
     private Fitness fitness(long peer) {

@@ -369,7 +369,7 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
 
     private void stepMessage(Input.Received received) {
         release(received);
-        stepMessage(received.message());
+        stepMessage(failover.filter(received.message()));
     }
 
     private void stepMessage(Message message) {
@@ -496,7 +496,7 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
         send(ready.messages());
         if (write != null) {
             pendingWrites.add(write);
-            failover.onWrite(write.token().sequence());
+            failover.onWrite(write.token().sequence(), write.sync());
             inboundFilter.onQueuedForWal(write.entries());
             var current = raft.status();
             effects.write(soleVoterCommit.adjust(write, current, current.role() == Role.LEADER && isSoleVoter()));
