@@ -75,7 +75,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.job }} has split into two clusters, which may both accept writes.'
+          summary: '{{ $labels.job }} was called by former members, which may have accepted writes as a second cluster.'
           runbook_url: docs/operations.md#two-clusters
       # Compares with an earlier commit index, because members are scraped at different moments.
       - alert: CeteraMemberLagging

@@ -56,6 +56,9 @@ final class MemberServer {
 
     private volatile boolean servesClients;
 
+    /// Whether a peer has reported a removal that this member's log lacks.
+    private volatile boolean isRemovedByNotice;
+
     /// Completes when [#start] returns or throws.
     private final CompletableFuture<Void> startEnded = new CompletableFuture<>();
 
@@ -140,6 +143,7 @@ final class MemberServer {
         var recoverySettings = listeners.recoverySettings();
         var _ = running.ready().thenRun(() -> watcher.store(recoverySettings));
         var _ = running.ready().thenRun(listeners::storeCaHistory);
+        var _ = running.ready().thenRun(() -> removalMarker().set(isRemovedByNotice));
         // Disconnect clients, because open watches would keep reporting the diverged revisions.
         var _ = running.diverged().thenRun(clients::disconnect);
         var _ = running.ready()
@@ -164,6 +168,16 @@ final class MemberServer {
                             cause,
                             running == null ? List.of() : running.node().members());
                     undoRejectedStart(cause);
+                    if (cause instanceof RemovedException
+                            && !closed
+                            && (running == null
+                                    || !running.node()
+                                            .v2()
+                                            .membership()
+                                            .isRemoved(running.node().memberId()))) {
+                        isRemovedByNotice = true;
+                        removalMarker().set(true);
+                    }
                 } finally {
                     onFatal.accept(cause);
                 }
@@ -172,6 +186,10 @@ final class MemberServer {
             onFatal.accept(cause);
         }
         failServing(cause);
+    }
+
+    private RemovalMarker removalMarker() {
+        return new RemovalMarker(DiskMember.memberConfig(config));
     }
 
     /// Cleans up if a new member turns out not to belong to its cluster. The disk is healthy in that case, so
@@ -275,6 +293,9 @@ final class MemberServer {
         } finally {
             interrupted |= Thread.interrupted();
             closeNetwork();
+            if (isRemovedByNotice) {
+                removalMarker().logRemedy();
+            }
             failServing(new IOException("the member was closed"));
             if (interrupted) {
                 Thread.currentThread().interrupt();
@@ -289,7 +310,7 @@ final class MemberServer {
         if (clientListener != null) {
             clientListener.reportStopping();
         }
-        if (member != null) {
+        if (member != null && !isRemovedByNotice) {
             member.lingerForQuorum(metrics.grpc::hasOpenStreams);
         }
         servesClients = false;
@@ -301,7 +322,7 @@ final class MemberServer {
     }
 
     private void transferLeadership() throws InterruptedException {
-        if (member != null) {
+        if (member != null && !isRemovedByNotice) {
             member.transferLeadership();
         }
     }

@@ -22,7 +22,8 @@ public final class ClusterMetrics {
     ClusterMetrics(Registry registry) {
         this.registry = registry;
         splitPeers = registry.gauge(
-                "cetera_split_peers", "Peers that have removed this member, although a quorum lists it.");
+                "cetera_split_peers",
+                "Members that a recovery has removed, and that have called in the last ten minutes.");
     }
 
     /// Registers the gauges, which are read at each scrape.

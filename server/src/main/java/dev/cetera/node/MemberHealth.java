@@ -40,7 +40,7 @@ public final class MemberHealth {
         current = assessment;
     }
 
-    /// Records the peers that have removed this member, although a quorum lists it.
+    /// Records the former members that have called since a recovery removed them.
     public void setSplitPeers(List<Long> peers) {
         splitPeers = peers;
     }
@@ -48,7 +48,8 @@ public final class MemberHealth {
     /// Returns [Assessment#faults], and a split of the cluster, which fails no probe.
     public List<String> faults() {
         var splits = splitPeers.stream()
-                .map(peer -> "split from member " + MemberId.text(peer) + ", which runs a second cluster");
+                .map(peer -> "split from former member " + MemberId.text(peer)
+                        + ", which may hold writes of a second cluster");
         return Stream.concat(current.faults().stream(), splits).toList();
     }
 

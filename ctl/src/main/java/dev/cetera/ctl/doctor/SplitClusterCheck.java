@@ -14,7 +14,8 @@ final class SplitClusterCheck {
             for (var other : states) {
                 if (excludes(state, other) && excludes(other, state)) {
                     report(
-                            state.endpoint() + " and " + other.endpoint() + " have leaders, and do not list each other",
+                            "two clusters have the same ID, and both may accept writes: " + state.endpoint() + " and "
+                                    + other.endpoint() + " have leaders, and do not list each other",
                             findings);
                     return;
                 }
@@ -24,8 +25,8 @@ final class SplitClusterCheck {
                 .filter(state -> state.metrics().value("cetera_split_peers").orElse(0) > 0)
                 .findFirst()
                 .ifPresent(state -> report(
-                        "a quorum lists the member at " + state.endpoint()
-                                + ", but a peer has removed it; its log names that peer",
+                        "a recovery has split the member at " + state.endpoint()
+                                + " from a peer that has run since, so each may hold writes that the other lacks; its log names that peer",
                         findings));
     }
 
@@ -40,12 +41,12 @@ final class SplitClusterCheck {
                 && state.members().stream().noneMatch(member -> member.getID() == other.id());
     }
 
-    private static void report(String evidence, Findings findings) {
+    private static void report(String message, Findings findings) {
         findings.add(
                 Severity.UNSAFE,
                 Check.SPLIT_CLUSTER,
                 Findings.CLUSTER,
-                "two clusters have the same ID, and both may accept writes: " + evidence,
+                message,
                 "# Save a snapshot of each. Stop all members of one cluster, and move their data directories aside.\n"
                         + "# Only then replace them in the other:\nceteractl member remove NAME\n"
                         + Remedies.ADD_TEMPLATE);

@@ -178,7 +178,7 @@ class RecoverInteropTest {
     }
 
     @Test
-    void quorumThatRejectsTheCertificatePreventsARecoveryAndOutlivesAForcedOne() throws Exception {
+    void quorumThatRejectsTheCertificatePreventsARecoveryAndStopsAfterAForcedOne() throws Exception {
         var ca = new TestCa(scope.directory(), "ca");
         var spec = TestCa.CertificateSpec.of("member", "IP:127.0.0.1");
         var valid = ca.sign("valid", spec);
@@ -200,16 +200,30 @@ class RecoverInteropTest {
                         "", "", expired.certificate().toString(), expired.key().toString()));
         assertThat(CTL.run(recover).err()).contains("3 of 3 voters may be running");
 
+        var quorum = cluster.membersExcept(outsider);
         outsider.start(program, "--force-new-cluster");
-        for (var member : cluster.membersExcept(outsider)) {
-            eventually(
-                    "the split is reported", () -> member.get("/metrics").body().contains("cetera_split_peers 1"));
-            assertThat(member.logFrom(0)).contains("there are two clusters");
-            member.awaitHealthy(Cluster.WAIT_TIMEOUT);
+        for (var member : quorum) {
+            assertThat(member.awaitExit()).isZero();
+            assertThat(member.logFrom(0).lines().toList().getLast()).contains("may hold writes", "snapshot save");
+            assertThat(member.dataDir().resolve("member/removed")).exists();
         }
-        var ctl = Ceteractl.forMember(cluster.membersExcept(outsider).getFirst())
+        eventually(
+                "the calls are reported", () -> outsider.get("/metrics").body().contains("cetera_split_peers 2"));
+        var ctl = Ceteractl.forMember(outsider)
                 .withFlags("--cacert=" + ca.file(), "--cert=" + valid.certificate(), "--key=" + valid.key());
         assertThat(ctl.doctor("").messages("split-cluster")).hasSize(1);
+
+        // The operator decides to keep the quorum instead.
+        outsider.terminate();
+        for (var member : quorum) {
+            member.launch(program);
+        }
+        for (var member : quorum) {
+            member.awaitHealthy(Cluster.WAIT_TIMEOUT);
+            eventually(
+                    "the marker is deleted",
+                    () -> !Files.exists(member.dataDir().resolve("member/removed")));
+        }
     }
 
     @Test

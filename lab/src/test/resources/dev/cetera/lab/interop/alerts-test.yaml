@@ -437,7 +437,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: db}
             exp_annotations:
-              summary: db has split into two clusters, which may both accept writes.
+              summary: db was called by former members, which may have accepted writes as a second cluster.
               runbook_url: docs/operations.md#two-clusters
   - interval: 1m
     input_series:

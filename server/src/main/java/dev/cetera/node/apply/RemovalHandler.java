@@ -2,14 +2,19 @@ package dev.cetera.node.apply;
 
 import dev.cetera.logs.Log;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// Stops a member that was removed from its cluster. A member that learns of the removal from its own log keeps running
 /// for one second to flush its messages, and longer while it is the leader, because the remaining members must learn
-/// that the removal is committed. A member that was offline at the time learns of it from a peer.
+/// that the removal is committed. A member that was offline at the time learns of it from a peer, and
+/// stops even if it has a quorum: after a recovery, that quorum is a second cluster.
 ///
 /// Thread-safe: uses atomics.
 public final class RemovalHandler {
+    /// Exists in the member directory from an exit as removed until the member serves again.
+    public static final String MARKER_FILE = "removed";
+
     private static final long LINGER_NANOS = 1_000_000_000;
 
     /// How long a removed leader keeps running if no other member takes over.
@@ -21,13 +26,21 @@ public final class RemovalHandler {
 
     private final Runnable onRemoved;
     private final AtomicBoolean notified = new AtomicBoolean();
+    private final AtomicInteger quarantineTicks;
     private volatile @Nullable AppliedRemoval appliedRemoval;
 
     /// Creates a handler.
     ///
     /// @param onRemoved called once, when the member must stop
-    public RemovalHandler(Runnable onRemoved) {
+    /// @param quarantineTicks for how long the member ignores its peers' messages, so that the notice which ended
+    ///     its last run arrives before it can complete a quorum
+    public RemovalHandler(Runnable onRemoved, int quarantineTicks) {
         this.onRemoved = onRemoved;
+        this.quarantineTicks = new AtomicInteger(quarantineTicks);
+    }
+
+    public boolean ignoresPeers() {
+        return (notified.get() && appliedRemoval == null) || quarantineTicks.get() > 0;
     }
 
     /// Records that this member has applied its own removal.
@@ -46,7 +59,8 @@ public final class RemovalHandler {
         }
     }
 
-    public void check(long nowNanos, boolean isLeader) {
+    public void tick(long nowNanos, boolean isLeader) {
+        quarantineTicks.updateAndGet(ticks -> Math.max(0, ticks - 1));
         var removal = appliedRemoval;
         if (removal == null) {
             return;

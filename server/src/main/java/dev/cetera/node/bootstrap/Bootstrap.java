@@ -337,6 +337,12 @@ public final class Bootstrap {
             recovered = advanceWalToBackend(wal, recovered, openedMachine.machine());
         }
         if (forced) {
+            FormerMembers.add(
+                    disk,
+                    config.memberDir(),
+                    ForceNewCluster.membersAtEndOfLog(recovered, openedMachine.machine()).stream()
+                            .filter(member -> member.id() != memberId)
+                            .toList());
             recovered = forceNewCluster(wal, memberId, clusterId, recovered, openedMachine.machine());
             if (recovery != null && recovery.needsBump(openedMachine.machine())) {
                 var _ = new RecoveredEntries(recovered, wal.reader())

@@ -10,6 +10,7 @@ import dev.cetera.node.apply.MembershipLogger;
 import dev.cetera.node.apply.RemovalHandler;
 import dev.cetera.node.apply.SnapshotInstaller;
 import dev.cetera.node.bootstrap.Bootstrap;
+import dev.cetera.node.bootstrap.FormerMembers;
 import dev.cetera.node.failover.Failover;
 import dev.cetera.node.integrity.DivergenceCheck;
 import dev.cetera.node.join.SuccessorCheck;
@@ -38,6 +39,7 @@ import dev.cetera.node.task.BackgroundTasks;
 import dev.cetera.raft.Raft;
 import dev.cetera.raft.RaftConfig;
 import dev.cetera.wal.Wal;
+import java.io.IOException;
 
 /// Creates a member's components and connects them. Each is given only finished objects: where two depend on each
 /// other, one enqueues work in [Loops] or reads a state that the other publishes. Immutable.
@@ -69,12 +71,14 @@ final class Components {
     final SortMemory sortMemory;
     final BackgroundTasks tasks;
     final RemovalHandler removalHandler;
-    final RemovalNotices removalNotices;
+    final FormerMembers formerMembers;
+    final boolean isForced;
     final RaftLoop raftLoop;
     final Failover failover;
     final WalWriter walWriter;
 
-    Components(MemberConfig config, Bootstrap.Result result, NodeEnvironment environment, Shutdown shutdown) {
+    Components(MemberConfig config, Bootstrap.Result result, NodeEnvironment environment, Shutdown shutdown)
+            throws IOException {
         this.environment = environment;
         this.shutdown = shutdown;
         var time = environment.time();
@@ -210,8 +214,11 @@ final class Components {
                 reports,
                 environment);
         var successorCheck = new SuccessorCheck(config, memberId, result.clusterId(), environment, shutdown::fail);
-        removalHandler = new RemovalHandler(() -> successorCheck.onRemoved(members.current()));
-        removalNotices = new RemovalNotices(state, consensus, metrics.cluster.splitPeers, removalHandler::stopNow);
+        boolean wasRemoved = result.disk().exists(config.memberDir().resolve(RemovalHandler.MARKER_FILE));
+        removalHandler = new RemovalHandler(
+                () -> successorCheck.onRemoved(members.current()), wasRemoved ? 5 * config.electionTicks() : 0);
+        formerMembers = new FormerMembers(result.disk(), config.memberDir());
+        isForced = result.forced();
 
         failover = new Failover(
                 memberId,

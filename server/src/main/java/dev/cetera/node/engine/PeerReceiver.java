@@ -48,7 +48,7 @@ final class PeerReceiver implements RaftReceiver {
         if (message instanceof Message.Append append) {
             components.failover.onLeaderCommit(append.commit());
         }
-        if (message instanceof Message.VoteReply && components.removalNotices.isInDoubt()) {
+        if (components.removalHandler.ignoresPeers()) {
             return true; // ignored on purpose, which the transport must not report as an overload
         }
         // A snapshot is accepted only together with its database.
@@ -140,6 +140,16 @@ final class PeerReceiver implements RaftReceiver {
 
     @Override
     public void removed(long peer) {
-        components.removalNotices.add(peer);
+        // A forced member dials its former peers until it has replayed their removal.
+        boolean isFormerPeer = components.isForced
+                && (!components.tasks.isPublished() || membership().isRemoved(peer));
+        if (!isFormerPeer) {
+            components.removalHandler.stopNow();
+        }
+    }
+
+    @Override
+    public void calledByRemoved(long peer) {
+        components.formerMembers.onCall(peer, components.environment.time().nanos());
     }
 }

@@ -50,8 +50,10 @@ public final class Timers {
         } else if (tickMissed.compareAndSet(false, true)) {
             RaftLogger.tickMissed();
         }
-        components.removalNotices.tick();
-        components.removalHandler.check(now, state.status().role() == Role.LEADER);
+        var callers = components.formerMembers.recentCallers(now);
+        components.environment.metrics().cluster.splitPeers.set(callers.size());
+        state.health().setSplitPeers(callers);
+        components.removalHandler.tick(now, state.status().role() == Role.LEADER);
         components.tasks.tick(now);
         state.health().tick();
         components.failover.survey().tick(components.failover.availability().state(), state.membership(), now);

@@ -5,7 +5,6 @@ import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Membership;
 import dev.cetera.config.MemberSetting;
-import dev.cetera.logs.Log;
 import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.StartException;
 import dev.cetera.node.bootstrap.ClusterHistory;
@@ -37,7 +36,7 @@ public record SuccessorCheck(
         if (config.settings().get(MemberSetting.AUTOPILOT)) {
             query(localMembership, MAX_ROUNDS);
         } else {
-            exit();
+            environment.onRemoved().run();
         }
     }
 
@@ -72,18 +71,8 @@ public record SuccessorCheck(
         } else if (listedMembers.isEmpty() && remainingRounds > 1) {
             query(localMembership, remainingRounds - 1);
         } else {
-            exit();
+            environment.onRemoved().run();
         }
-    }
-
-    private void exit() {
-        Log.of("etcdserver")
-                .warning("if a recovery has removed this member, " + config.memberDir()
-                        + " may hold writes that the cluster has lost. To rejoin, move it"
-                        + (config.walDir() == null ? "" : " and " + config.effectiveWalDir())
-                        + " to a safe place, and start the member"
-                        + (config.settings().get(MemberSetting.AUTOPILOT) ? "" : " after 'member add'"));
-        environment.onRemoved().run();
     }
 
     /// A peer that lags may still list this member, or its predecessor.

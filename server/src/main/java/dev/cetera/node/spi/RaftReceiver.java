@@ -41,8 +41,8 @@ public interface RaftReceiver {
     /// Reports that `member` is unreachable or that a message to it was lost.
     void unreachable(long member);
 
-    /// Reports that the streams from `member` have ended and a new connection was refused, as when its process is gone.
-    /// Follows the last message of those streams.
+    /// Reports that the streams from `member` have ended and a new connection was refused, as when its process is
+    /// gone. Follows the last message of those streams.
     default void disconnected(long member) {}
 
     /// Returns whether this member announces the failover extensions to its peers.
@@ -63,8 +63,8 @@ public interface RaftReceiver {
     /// @throws IOException if this member cannot tell now, as while an earlier connection of that transfer is open
     Resumption resumption(TransferManifest manifest) throws IOException;
 
-    /// Like [#receiveSnapshot], for the parts of a [ResumableSource] from an offset that [#resumption] has returned.
-    /// Closing the sink keeps what it has stored, unless it has failed.
+    /// Like [#receiveSnapshot], for the parts of a [ResumableSource] from an offset that [#resumption] has
+    /// returned. Closing the sink keeps what it has stored, unless it has failed.
     SnapshotSink resumeSnapshot(Message.InstallSnapshot message, TransferManifest manifest, long offset)
             throws IOException;
 
@@ -80,8 +80,11 @@ public interface RaftReceiver {
         record Stale() implements Resumption {}
     }
 
-    /// Reports that a peer considers this member permanently removed. The member stops unless a quorum refutes that.
+    /// Reports that a peer considers this member permanently removed. The member stops.
     void removed(long peer);
+
+    /// Reports a request from a member that was removed.
+    default void calledByRemoved(long peer) {}
 
     /// The destination of one incoming database snapshot. Confined to one thread at a time.
     interface SnapshotSink extends Closeable {

@@ -30,7 +30,8 @@ final class MessageReceiver {
         this.metrics = metrics;
     }
 
-    /// Handles a message from the stream of `peer`, which must be its sender or be forwarding another member's request.
+    /// Handles a message from the stream of `peer`, which must be its sender or be forwarding another member's
+    /// request.
     Outcome receiveFromStream(Decoded decoded, long peer) {
         if (decoded instanceof Decoded.RaftMessage(Message message)
                 && message.from() != peer
@@ -75,9 +76,11 @@ final class MessageReceiver {
         return Outcome.DROPPED;
     }
 
-    /// Returns whether a message is addressed to this member and its sender was not removed. Logs the reason otherwise.
+    /// Returns whether a message is addressed to this member and its sender was not removed. Logs the reason
+    /// otherwise.
     boolean accepts(Message message) {
         if (receiver.membership().isRemoved(message.from())) {
+            receiver.calledByRemoved(message.from());
             serverLog.logMerged("reject message from removed member " + MemberId.text(message.from()));
             return false;
         }

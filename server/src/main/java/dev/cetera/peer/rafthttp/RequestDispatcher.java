@@ -120,6 +120,7 @@ final class RequestDispatcher {
         var idText = Long.toHexString(senderId);
         if (peerContext.raftReceiver().membership().isRemoved(senderId)) {
             peerContext.log().logMerged("rejected the stream from peer " + idText + " since it was removed");
+            peerContext.raftReceiver().calledByRemoved(senderId);
             return responder.reject(410, "removed member");
         }
         var peer = context.peer(senderId);

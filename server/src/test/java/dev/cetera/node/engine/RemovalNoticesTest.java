@@ -2,6 +2,9 @@ package dev.cetera.node.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.cluster.MemberId;
+import dev.cetera.config.Clustering;
+import dev.cetera.node.apply.RemovalHandler;
 import dev.cetera.node.engine.InMemoryCluster.TestMember;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -39,62 +42,60 @@ class RemovalNoticesTest {
         }
     }
 
-    private static double splitPeers(TestMember member) {
-        return member.engine().environment().metrics().cluster.splitPeers.value();
-    }
-
-    private void assertBothRun(int expectedSplitPeers) {
-        for (var member : List.of(leader, follower)) {
-            assertThat(member.removalCount).isZero();
-            assertThat(splitPeers(member)).isEqualTo(expectedSplitPeers);
-            assertThat(member.node().report().getFaultsList())
-                    .filteredOn(fault -> fault.contains("second cluster"))
-                    .hasSize(expectedSplitPeers);
-        }
-    }
-
     @Test
-    void quorumContinuesAndReportsTheSplitWhileItLasts() throws Exception {
-        sendNotices(40);
-        assertBothRun(1);
-        cluster.advanceTime(31_000);
-        assertBothRun(0);
-    }
-
-    @Test
-    void memberOfTheQuorumCanRestartDuringTheSplit() throws Exception {
+    void membersStopAlthoughTheyHaveAQuorum() throws Exception {
         sendNotices(1);
-        leader.stop();
-        sendNotices(10);
-        leader.start();
-        sendNotices(10);
-        assertBothRun(1);
-    }
-
-    @Test
-    void memberThatLagsWaitsForItsLog() throws Exception {
-        follower.stalledStages.add(Engine.Stage.APPLY);
-        leader.put("key", "value");
-        cluster.runUntilIdle();
-        sendNotices(10);
-        assertThat(splitPeers(follower)).isZero();
-        follower.stalledStages.clear();
-        sendNotices(1);
-        assertBothRun(1);
-    }
-
-    @Test
-    void rememberedLeaderDoesNotRefuteANotice() throws Exception {
-        cluster.partition(follower);
-        sendNotices(6);
         assertThat(List.of(leader.removalCount, follower.removalCount)).containsOnly(1);
     }
 
     @Test
-    void noticeFromAnotherPeerStillStopsAMember() throws Exception {
-        sendNotices(1);
-        follower.engine().receiver().removed(leader.id());
-        assertThat(follower.removalCount).isOne();
+    void notifiedMemberCompletesNoQuorumWhileItStops() throws Exception {
+        follower.engine().receiver().removed(recoveredId);
+        var put = leader.put("key", "value");
+        cluster.advanceTime(500);
+        assertThat(put.values).isEmpty();
+    }
+
+    @Test
+    void restartedMemberWaitsForALateNoticeAndServesIfNoneComes() throws Exception {
+        follower.stop();
+        follower.disk.put(follower.config.memberDir().resolve(RemovalHandler.MARKER_FILE), new byte[0]);
+        follower.start();
+        var put = leader.put("key", "value");
+        cluster.advanceTime(4_500);
+        assertThat(put.values).isEmpty();
+        cluster.awaitReady();
+        assertThat(follower.publishCount).isOne();
+    }
+
+    @Test
+    void forcedMemberIgnoresItsFormerPeersAndReportsTheirCallsAfterARestart() throws Exception {
+        long formerId = leader.id();
+        leader.stop();
+        follower.stop();
+        var config = follower.config;
+        follower.config = config.withClustering(config.clustering().withRestart(Clustering.Restart.ALONE));
+        follower.start();
+        follower.engine().receiver().removed(formerId);
+        cluster.awaitReady();
+        follower.engine().receiver().removed(formerId);
+        assertThat(follower.removalCount).isZero();
+
+        follower.stop();
+        follower.config = config;
+        follower.start();
+        follower.engine().receiver().calledByRemoved(formerId);
+        follower.engine().receiver().calledByRemoved(formerId + 1);
+        cluster.advanceTime(100);
+        var splitPeers = follower.engine().environment().metrics().cluster.splitPeers;
+        assertThat(splitPeers.value()).isOne();
+        assertThat(follower.node().report().getFaultsList())
+                .singleElement()
+                .asString()
+                .contains(MemberId.text(formerId));
+        cluster.time.advanceWithoutTick(600_000);
+        cluster.advanceTime(100);
+        assertThat(splitPeers.value()).isZero();
     }
 
     @Test
