@@ -8,9 +8,10 @@ import dev.cetera.net.ConnectionDeadline;
 import dev.cetera.net.ConnectionLimit;
 import dev.cetera.net.ListenOptions.ServedProtocols;
 import dev.cetera.net.SendBufferMeter;
+import dev.cetera.rpc.CallKind;
 import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.ClientConnection;
-import dev.cetera.rpc.ConnectionUse;
+import dev.cetera.rpc.MethodTraits;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
@@ -26,7 +27,6 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.netty.util.AttributeKey;
 import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
 import java.util.Objects;
@@ -37,7 +37,6 @@ import org.jspecify.annotations.Nullable;
 /// browsers and `curl` also use HTTP/2, every other stream is a plain HTTP request and gets an [HttpStreamChannel].
 /// Cleartext HTTP/2 serves gRPC only. Confined to the connection's event loop.
 public final class StreamDemultiplexer extends Http2FrameListenerDecorator implements Http2StreamWriter.Calls {
-    public static final AttributeKey<ConnectionUse> USE = AttributeKey.valueOf(StreamDemultiplexer.class, "use");
 
     /// The maximum number of concurrent plain HTTP requests on one connection. It does not apply to gRPC calls.
     private static final int MAX_HTTP_STREAMS = 100;
@@ -56,6 +55,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     private final ConnectionDeadline settingsDeadline;
     private final ServedProtocols protocols;
     private final PingPolicy pingPolicy;
+    private final GoAwayGate goAwayGate;
 
     /// The deadlines of the calls that grpc-java handles, by [System#nanoTime]. grpc-java cancels an expired call
     /// asynchronously, and would still deliver requests until then.
@@ -84,6 +84,8 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
         this.protocols = protocols;
         this.pingPolicy = new PingPolicy(minPingNanos);
         this.session = session;
+        this.goAwayGate = new GoAwayGate(channel);
+        connection.connection().addListener(goAwayGate);
         this.settingsDeadline =
                 new ConnectionDeadline(listenerContext.timeouts().firstBytesMillis());
         connection.connection().addListener(new Http2ConnectionAdapter() {
@@ -107,10 +109,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
 
     private static Attributes attributes(
             Channel channel, ChunkedResponseSink sink, UnsentAccount unsent, @Nullable SSLSession session) {
-        var use = new ConnectionUse();
-        channel.attr(USE).set(use);
         var attributes = Attributes.newBuilder()
-                .set(ConnectionUse.KEY, use)
                 .set(ChunkedResponseSink.KEY, sink)
                 .set(ChunkedResponseSink.UNSENT, unsent)
                 .set(ClientConnection.KEY, ClientConnection.of(channel.remoteAddress(), session))
@@ -184,6 +183,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
         } else if (httpStreams.size() >= MAX_HTTP_STREAMS) {
             throw Http2Exception.streamError(streamId, Http2Error.REFUSED_STREAM, "too many concurrent requests");
         } else {
+            goAwayGate.admit(streamId);
             var handlers = HttpPipeline.handlersAfterCodec(
                     listenerContext.router(),
                     listenerContext.handlers().get(),
@@ -212,6 +212,12 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
         if (isExpired(streamId)) {
             Objects.requireNonNull(directCalls).expire(streamId);
             return;
+        }
+        var path = headers.path();
+        if (path != null
+                && !path.isEmpty()
+                && MethodTraits.kindOf(path.toString().substring(1)) != CallKind.SHORT) {
+            goAwayGate.admit(streamId);
         }
         Objects.requireNonNull(admission).markDelegated(streamId);
         http2StreamWriter.begin(ctx, streamId);

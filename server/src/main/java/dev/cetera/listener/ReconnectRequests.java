@@ -1,12 +1,11 @@
 package dev.cetera.listener;
 
 import dev.cetera.http.GracefulCloseHandler;
-import dev.cetera.http2.StreamDemultiplexer;
+import dev.cetera.http2.GoAwayGate;
 import dev.cetera.net.TlsState;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelId;
 import io.netty.channel.group.ChannelGroup;
-import io.netty.util.AttributeKey;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -16,24 +15,23 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
 /// Asks clients to connect again, so that a load balancer can give them another member. No call is ended: HTTP/2 gets
-/// a graceful GOAWAY, and HTTP/1.1 `Connection: close` with its next response. Confined to the thread of the clock.
+/// a graceful GOAWAY by its [GoAwayGate], and HTTP/1.1 `Connection: close` with its next response.
+/// Confined to the thread of the clock.
 final class ReconnectRequests {
     /// A client comes back until its balancer has dropped this member, so the request is repeated.
     private static final long ROUND_NANOS = 1_000_000_000;
 
-    /// The first round waits until the watch streams have been examined.
+    /// The first round waits for a fault that ends at once.
     private static final long FIRST_ROUND_NANOS = 500_000_000;
 
     /// Bounds the rate of TLS handshakes that follow.
     private static final int MAX_PER_TICK = 50;
 
-    private static final AttributeKey<Boolean> ASKED = AttributeKey.valueOf(ReconnectRequests.class, "asked");
-
     private final ChannelGroup grpcConnections;
     private final ChannelGroup httpConnections;
     private final ArrayDeque<ChannelId> round = new ArrayDeque<>();
     private long nextRoundNanos;
-    private boolean isActive;
+    private volatile boolean isActive;
 
     ReconnectRequests(ChannelGroup grpcConnections, ChannelGroup httpConnections) {
         this.grpcConnections = grpcConnections;
@@ -54,21 +52,15 @@ final class ReconnectRequests {
                     .filter(ReconnectRequests::canReconnect)
                     .forEach(GracefulCloseHandler::closeAfterNextResponse);
             grpcConnections.stream()
-                    .filter(connection -> !connection.hasAttr(ASKED) && mayMove(connection) && canReconnect(connection))
+                    .filter(ReconnectRequests::canReconnect)
                     .forEach(connection -> round.add(connection.id()));
         }
         for (int i = 0; i < MAX_PER_TICK && !round.isEmpty(); i++) {
             var connection = grpcConnections.find(round.remove());
             if (connection != null) {
-                connection.attr(ASKED).set(true);
-                var _ = connection.close(); // gRPC's handler sends GOAWAY, and waits for the open calls
+                GoAwayGate.request(connection, () -> isActive);
             }
         }
-    }
-
-    private static boolean mayMove(Channel connection) {
-        var use = connection.attr(StreamDemultiplexer.USE).get();
-        return use != null && use.mayMove();
     }
 
     /// A connection outlives its certificates, with which no new one could be made.

@@ -8,7 +8,6 @@ import dev.cetera.node.Availability;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.node.Node;
-import dev.cetera.rpc.ConnectionUse;
 import dev.cetera.rpc.Redirection;
 import dev.cetera.rpc.RequestParser;
 import dev.cetera.rpc.call.ClientRequest;
@@ -54,7 +53,6 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
             ServerCall<InputStream, LeaseKeepAliveResponse> call, Metadata metadata) {
         call.setOnReadyThreshold(1); // ready only when all responses have been written
         call.request(MAX_IN_FLIGHT);
-        ConnectionUse.of(call).onKeepAlive();
         var caller = CallerContext.of(call);
         var simpleToken = caller instanceof Caller.User ? CallCredential.tokenOf(metadata) : null;
         var stream = new Stream(call, node.asCaller(caller), simpleToken);

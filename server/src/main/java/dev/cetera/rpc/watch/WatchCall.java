@@ -6,7 +6,6 @@ import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.rpc.ClientConnection;
-import dev.cetera.rpc.ConnectionUse;
 import dev.cetera.rpc.Redirection;
 import dev.cetera.rpc.ReleaseErrors;
 import dev.cetera.rpc.RequestParser;
@@ -84,7 +83,6 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
 
     private boolean flushScheduled;
     private boolean hasHadWatch;
-    private boolean isStaying;
     private boolean halfClosed;
 
     /// Whether a request has arrived and has not had its response. Set on the event loop.
@@ -92,9 +90,6 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
 
     /// Also read by the thread that resolves a token.
     private volatile boolean ended;
-
-    /// When the call was opened, or last considered for redirection.
-    private long consideredNanos;
 
     WatchCall(
             ServerCall<InputStream, WatchMessage> call,
@@ -272,7 +267,6 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     /// Registers the call with the hub.
     void open(WatchHub hub, long nowNanos) {
         stream = hub.open(this, nowNanos);
-        consideredNanos = nowNanos;
     }
 
     /// Cancels the watches that the caller may no longer read after a permission change. The auth revision of its
@@ -288,34 +282,18 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
         return leaderRequirement == LeaderRequirement.REQUIRED;
     }
 
-    /// Ends the call if its client can open the next, even here, and will see the same events. That is checked at
-    /// most once in `intervalNanos`.
-    void redirect(WatchHub hub, long nowNanos, long intervalNanos) throws IOException {
-        if (stream == null || nowNanos - consideredNanos <= intervalNanos) {
-            return;
-        }
-        consideredNanos = nowNanos;
-        boolean isHarmless = switch (resumption) {
-            case NONE -> false;
-            case EXACT -> hub.isResumable(stream);
-            case GO_CLIENT -> canGoClientReopen() && hub.isResumable(stream) && !hub.mayRepeatEvent(stream);
-        };
-        setStaying(!isHarmless);
-        if (isHarmless) {
-            dispatcher.context().availability().countRefusal();
-            end(hub, Redirection.STATUS);
-        }
+    /// Returns whether the client can open the next call, even here, and will see the same events.
+    boolean canRedirect(WatchHub hub) throws IOException {
+        return stream != null
+                && switch (resumption) {
+                    case NONE -> false;
+                    case EXACT -> hub.isResumable(stream);
+                    case GO_CLIENT -> canGoClientReopen() && hub.isResumable(stream) && !hub.mayRepeatEvent(stream);
+                };
     }
 
-    private void setStaying(boolean stays) {
-        if (stays != isStaying) {
-            isStaying = stays;
-            ConnectionUse.of(call).addStayingWatches(stays ? 1 : -1);
-        }
-    }
-
-    /// A token may have expired at other members, unless it is too new for this one. Both a login and an etcd member
-    /// refuse at once what requires a leader, whereas an open stream outlasts a short election.
+    /// A token may have expired at other members, unless it is too new for this one. Both a login and an etcd
+    /// member refuse at once what requires a leader, whereas an open stream outlasts a short election.
     private boolean canGoClientReopen() {
         boolean haveFailover = dispatcher.context().availability().peers().haveFailover();
         return CallerContext.credential(call).token() == null
@@ -333,7 +311,6 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
 
     private void close(WatchHub hub) {
         ended = true;
-        setStaying(false);
         if (stream != null) {
             hub.close(stream);
             stream = null;

@@ -5,6 +5,7 @@ import dev.cetera.heap.HeapPlan;
 import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Changes;
+import dev.cetera.rpc.Redirection;
 import dev.cetera.watch.EventRing;
 import dev.cetera.watch.HistorySource;
 import dev.cetera.watch.StoreRead;
@@ -91,8 +92,8 @@ public final class WatchDispatcher {
     /// is unset, the next regular turn is soon enough.
     private volatile boolean hasWatchers;
 
-    /// The value of [WatchHub#firstNeededRevision] at the last turn. If it is now too high, watchers catch up from the
-    /// store.
+    /// The value of [WatchHub#firstNeededRevision] at the last turn. If it is now too high, watchers catch up from
+    /// the store.
     private volatile long neededRevision;
 
     // State confined to the dispatcher thread
@@ -111,6 +112,8 @@ public final class WatchDispatcher {
     private long nextTickNanos;
     private long nextLeaderCheckNanos;
     private long availableNanos;
+
+    private long redirectedNanos;
     private int checksWithoutLeader;
     /// The value of [WatchContext#permissionsRevision] at which all watches were last authorized.
     private long authorizedRevision;
@@ -138,6 +141,7 @@ public final class WatchDispatcher {
         this.nextTickNanos = time.nanos();
         this.nextLeaderCheckNanos = nextTickNanos + electionTimeoutNanos;
         this.availableNanos = nextTickNanos;
+        this.redirectedNanos = nextTickNanos;
     }
 
     // Methods for the member
@@ -170,7 +174,8 @@ public final class WatchDispatcher {
         return counters;
     }
 
-    /// Stops accepting calls. The driving thread must then [#endAllCalls] the open ones. May be called from any thread.
+    /// Stops accepting calls. The driving thread must then [#endAllCalls] the open ones. May be called from any
+    /// thread.
     public void stop() {
         stopping = true;
         wake.run();
@@ -347,13 +352,25 @@ public final class WatchDispatcher {
     private void redirectIfUnavailable(long now) throws IOException {
         if (!context.availability().isRedirecting()) {
             availableNanos = now;
+            redirectedNanos = now;
             return;
         }
         long lifetimeNanos = Math.min((now - availableNanos + electionTimeoutNanos) / 5, 2 * electionTimeoutNanos);
-        for (var call : List.copyOf(calls)) {
-            if (!call.requiresLeader() || checksWithoutLeader < MAX_CHECKS_WITHOUT_LEADER - 1) {
-                call.redirect(hub, now, lifetimeNanos);
+        if (now - redirectedNanos <= lifetimeNanos) {
+            return;
+        }
+        redirectedNanos = now;
+        // All end together, because a connection gets GOAWAY only while it has none.
+        var redirected = new ArrayList<WatchCall>();
+        for (var call : calls) {
+            if ((!call.requiresLeader() || checksWithoutLeader < MAX_CHECKS_WITHOUT_LEADER - 1)
+                    && call.canRedirect(hub)) {
+                redirected.add(call);
             }
+        }
+        for (var call : redirected) {
+            context.availability().countRefusal();
+            call.end(hub, Redirection.STATUS);
         }
     }
 

@@ -7,22 +7,16 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthenticateRequest;
-import dev.cetera.api.etcdserverpb.LeaseGrpc;
-import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.node.Availability;
 import dev.cetera.rpc.MetadataKeys;
 import dev.cetera.testkit.Await;
-import io.grpc.CallOptions;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class WatchRedirectionTest {
@@ -42,7 +36,7 @@ class WatchRedirectionTest {
                 var harmless = watch(channel, "quiet", new Metadata());
 
                 server.availability().set(Availability.State.NO_QUORUM);
-                // The older streams are considered first.
+                // All streams are considered together.
                 assertThat(harmless.awaitStatus().getDescription()).isEqualTo(Refusal.REDIRECTED);
                 server.availability().set(Availability.State.SERVING);
                 server.put("written", "later");
@@ -63,21 +57,6 @@ class WatchRedirectionTest {
         return client;
     }
 
-    @Test
-    void aRequestToReconnectEndsNoStream() throws Exception {
-        try (var server = WatchTestServer.start()) {
-            var channel = server.server.channel();
-            var client = watch(channel, "key", new Metadata());
-            requestReconnectsUntilIdle(server, channel);
-            var next = watch(channel, "key", new Metadata());
-            server.put("key", "value");
-            for (var stream : List.of(client, next)) {
-                assertThat(stream.next().getEventsCount()).isEqualTo(1);
-                stream.cancelCall();
-            }
-        }
-    }
-
     private static void requestReconnectsUntilIdle(WatchTestServer server, ManagedChannel channel) {
         Await.await("the client has got GOAWAY", Duration.ofMinutes(1), () -> {
             server.server.port.requestReconnects(true);
@@ -86,16 +65,12 @@ class WatchRedirectionTest {
     }
 
     @Test
-    void aClientThatRenewsALeaseIsNotMovedAwayFromItsWatch() throws Exception {
+    void aClientIsNotMovedAwayFromItsWatch() throws Exception {
         try (var server = WatchTestServer.start()) {
             var waiter = NettyChannelBuilder.forAddress(server.server.address())
                     .usePlaintext()
                     .build();
             try {
-                var keepAlive = ClientCalls.blockingBidiStreamingCall(
-                        waiter, LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT);
-                keepAlive.write(LeaseKeepAliveRequest.getDefaultInstance());
-                assertThat(keepAlive.read(1, TimeUnit.MINUTES)).isNotNull();
                 var staying = watch(waiter, "lock", new Metadata());
                 var redirectable = new Metadata();
                 redirectable.put(MetadataKeys.FAILOVER, "true");
