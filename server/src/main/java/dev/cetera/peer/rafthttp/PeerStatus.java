@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 
 /// Tracks whether a peer is reachable. A success on any channel makes it active, and a failure on any channel makes it
-/// inactive, with the exception of [#pipelineFailed].
+/// inactive, with the exceptions of [#pipelineFailed] and [#snapshotFailed].
 ///
 /// Guarded by itself.
 final class PeerStatus {
@@ -21,6 +21,13 @@ final class PeerStatus {
 
     /// Whether the peer's latest stream request announced the failover extensions.
     volatile boolean supportsFailover;
+
+    /// The index that the peer has last acknowledged on a stream.
+    @GuardedBy("this")
+    private long acknowledgedIndex;
+
+    @GuardedBy("this")
+    private long failedSnapshotIndex = Long.MAX_VALUE;
 
     PeerStatus(long id, TimeSource time, MergeLogger log, Runnable onDisconnect, BooleanSupplier hasAllStreams) {
         this.hasAllStreams = hasAllStreams;
@@ -37,13 +44,30 @@ final class PeerStatus {
         }
     }
 
-    /// Handles a failed pipeline request. A peer with all its streams stays active: they replace the pipeline, so no
-    /// success would follow. They do not carry snapshots, without which a peer must not count towards a quorum.
+    /// Handles a failed pipeline request. A peer with all its streams stays active: they replace the pipeline, so
+    /// no success would follow. They do not carry snapshots, without which a peer must not count towards a quorum.
     synchronized void pipelineFailed(String source, String reason) {
         if (isActive() && hasAllStreams.getAsBoolean()) {
             log.error(failureText(source, "write", reason));
         } else {
             deactivate(source, "write", reason);
+        }
+    }
+
+    /// Makes the peer inactive until it acknowledges the snapshot's index, because only the response may have been
+    /// lost.
+    synchronized void snapshotFailed(String source, String reason, long index) {
+        if (acknowledgedIndex < index) {
+            failedSnapshotIndex = index;
+            deactivate(source, "post", reason);
+        }
+    }
+
+    synchronized void onAcknowledged(long index) {
+        acknowledgedIndex = index;
+        if (index >= failedSnapshotIndex) {
+            failedSnapshotIndex = Long.MAX_VALUE;
+            activate();
         }
     }
 

@@ -103,7 +103,7 @@ final class SnapshotSender {
         if (url != null) {
             picker.unreachable(url);
         }
-        status.deactivate(CHANNEL_NAME, "post", failure);
+        status.snapshotFailed(CHANNEL_NAME, failure, index);
         peerContext.metrics().peers.sendFailed(peerId);
         peerContext.raftReceiver().unreachable(peerId);
         peerContext.raftReceiver().snapshotDelivered(peerId, false);

@@ -4,6 +4,7 @@ import dev.cetera.logs.LogEvent;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.peer.client.PeerUrl;
 import dev.cetera.peer.codec.FrameReader;
+import dev.cetera.raft.Message;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.MessageCodec.Decoded;
 import dev.cetera.version.Feature;
@@ -257,8 +258,8 @@ final class StreamReader {
             }
         }
 
-        /// Stops reading appends while the WAL is behind. After one dropped append, all others in flight are rejected
-        /// and sent again, and etcd sends up to 512 MiB at once. Heartbeats use the other stream.
+        /// Stops reading appends while the WAL is behind. After one dropped append, all others in flight are
+        /// rejected and sent again, and etcd sends up to 512 MiB at once. Heartbeats use the other stream.
         private void pauseIfCongested(Channel stream) {
             if (!peerContext.raftReceiver().isCongested()) {
                 pauseExpired = false;
@@ -285,6 +286,9 @@ final class StreamReader {
         }
 
         private void deliver(Decoded decoded) {
+            if (decoded instanceof Decoded.RaftMessage(Message.AppendAccepted reply)) {
+                status.onAcknowledged(reply.index());
+            }
             if (peerContext.messageReceiver().receiveFromStream(decoded, peerId) == MessageReceiver.Outcome.DROPPED
                     && status.isActive()
                     && !peerContext.raftReceiver().isStopping()) {
@@ -313,8 +317,8 @@ final class StreamReader {
             }
         }
 
-        /// Repeats a request that a starting peer has refused, on the same connection if that uses TLS. A handshake
-        /// for every retry of every stream would take the CPU time that the peer needs to start.
+        /// Repeats a request that a starting peer has refused, on the same connection if that uses TLS. A
+        /// handshake for every retry of every stream would take the CPU time that the peer needs to start.
         private void repeatRequest(String reason) {
             var connection = channel;
             if (connection == null || url == null || !url.isSecure() || requests == MAX_REQUESTS_PER_CONNECTION) {
