@@ -17,6 +17,7 @@ var (
 	newClient         = clientv3.New
 	withCreatedNotify = clientv3.WithCreatedNotify
 	withRequireLeader = clientv3.WithRequireLeader
+	newElection       = concurrency.NewElection
 	newMutex          = concurrency.NewMutex
 	newSession        = concurrency.NewSession
 	withContext       = concurrency.WithContext

@@ -8,6 +8,7 @@
 //	get KEY SECONDS
 //	watch KEY
 //	lock NAME TTL
+//	campaign NAME TTL
 //
 // Calls run concurrently. Each prints its ID with "ok" or "error TEXT". After that, a watch prints "event VERSION" and
 // "progress", and a watch or a lock prints "ended TEXT". The program exits at the end of its input.
@@ -83,8 +84,8 @@ func (id call) run(owner call, verb string, arguments []string) error {
 		_, err = c.Put(ctx, key, "")
 	case "get":
 		_, err = c.Get(ctx, key)
-	case "lock":
-		err = id.lock(c, key, seconds)
+	case "lock", "campaign":
+		err = id.acquire(c, verb, key, seconds)
 	default:
 		err = fmt.Errorf("unknown call %q", verb)
 	}
@@ -131,7 +132,7 @@ func (id call) watch(c connection, key string) error {
 	return nil
 }
 
-func (id call) lock(c connection, name string, ttl int) error {
+func (id call) acquire(c connection, verb, name string, ttl int) error {
 	session, err := newSession(c.client, withTTL(ttl), withContext(c.ctx))
 	if err != nil {
 		return err
@@ -140,5 +141,8 @@ func (id call) lock(c connection, name string, ttl int) error {
 		<-session.Done()
 		id.report("ended", "the session has ended")
 	}()
+	if verb == "campaign" {
+		return newElection(session, name).Campaign(c.ctx, "")
+	}
 	return newMutex(session, name).Lock(c.ctx)
 }

@@ -52,7 +52,7 @@ final class Application {
         idle = watching(connector.call(), SharedKeys.QUIET, quietWatch);
     }
 
-    private static Driver watching(Driver driver, String key, StreamLog log) throws Exception {
+    static Driver watching(Driver driver, String key, StreamLog log) throws Exception {
         // The read obtains a token, and makes the member apply the key's first version.
         driver.get(key, Cluster.WAIT_TIMEOUT);
         driver.watch(key, log);

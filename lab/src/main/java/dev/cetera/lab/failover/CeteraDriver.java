@@ -4,11 +4,14 @@ import dev.cetera.client.Client;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.KeyRange;
 import dev.cetera.client.Tls;
+import dev.cetera.client.Value;
 import dev.cetera.client.WatchBatch;
 import dev.cetera.client.WatchListener;
 import dev.cetera.client.WatchOption;
+import dev.cetera.client.concurrency.Election;
 import dev.cetera.client.concurrency.Mutex;
 import dev.cetera.client.concurrency.Session;
+import dev.cetera.config.Settings;
 import dev.cetera.lab.cluster.Cluster;
 import java.time.Duration;
 import java.util.Map;
@@ -72,6 +75,11 @@ final class CeteraDriver implements Driver {
         var session = Session.open(client, ttl);
         var _ = session.lost().thenAccept(cause -> log.onEnd(cause.text()));
         var _ = new Mutex(session, name).lock();
+    }
+
+    @Override
+    public void campaign(String name, Duration ttl) {
+        var _ = new Election(name).campaign(Session.open(client, ttl), Value.of(""));
     }
 
     @Override

@@ -29,6 +29,9 @@ interface Driver extends AutoCloseable {
     /// Returns once the lock is held, and keeps its lease alive. Ends `log` if the client gives the lease up.
     void lock(String name, Duration ttl, StreamLog log) throws Exception;
 
+    /// Returns once the client leads the election, and keeps its lease alive.
+    void campaign(String name, Duration ttl) throws Exception;
+
     @Override
     void close();
 }

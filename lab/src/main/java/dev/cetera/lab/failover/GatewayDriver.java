@@ -3,8 +3,10 @@ package dev.cetera.lab.failover;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.Gson;
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.cetera.config.Settings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -84,6 +86,15 @@ final class GatewayDriver implements Driver {
 
     @Override
     public void lock(String name, Duration ttl, StreamLog log) throws Exception {
+        call("lock/lock", Map.of("name", base64(name), "lease", renewedLease(ttl)), NO_TIMEOUT);
+    }
+
+    @Override
+    public void campaign(String name, Duration ttl) throws Exception {
+        call("election/campaign", Map.of("name", base64(name), "lease", renewedLease(ttl)), NO_TIMEOUT);
+    }
+
+    private JsonElement renewedLease(Duration ttl) throws Exception {
         var lease =
                 call("lease/grant", Map.of("TTL", ttl.toSeconds()), NO_TIMEOUT).get("ID");
         var _ = tasks.submit(() -> {
@@ -93,7 +104,7 @@ final class GatewayDriver implements Driver {
                 var _ = tasks.submit(() -> call("lease/keepalive", Map.of("ID", lease), ttl.dividedBy(3)));
             }
         });
-        call("lock/lock", Map.of("name", base64(name), "lease", lease), NO_TIMEOUT);
+        return lease;
     }
 
     private JsonObject call(String method, Map<String, ?> body, Duration timeout) throws Exception {

@@ -92,6 +92,11 @@ final class GoDrivers {
             }
 
             @Override
+            public void campaign(String name, Duration ttl) throws Exception {
+                call(client, "campaign " + name + " " + ttl.toSeconds(), new StreamLog());
+            }
+
+            @Override
             public void close() {
                 // The client ends with the process.
             }

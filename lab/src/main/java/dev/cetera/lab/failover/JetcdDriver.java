@@ -74,6 +74,17 @@ final class JetcdDriver implements Driver {
 
     @Override
     public void lock(String name, Duration ttl, StreamLog log) throws Exception {
+        client.getLockClient().lock(bytes(name), renewedLease(ttl, log)).get();
+    }
+
+    @Override
+    public void campaign(String name, Duration ttl) throws Exception {
+        client.getElectionClient()
+                .campaign(bytes(name), renewedLease(ttl, new StreamLog()), ByteSequence.EMPTY)
+                .get();
+    }
+
+    private long renewedLease(Duration ttl, StreamLog log) throws Exception {
         long lease = client.getLeaseClient().grant(ttl.toSeconds()).get().getID();
         client.getLeaseClient()
                 .keepAlive(
@@ -81,7 +92,7 @@ final class JetcdDriver implements Driver {
                         Observers.<LeaseKeepAliveResponse>builder()
                                 .onCompleted(() -> log.onEnd("the keep-alive has ended"))
                                 .build());
-        client.getLockClient().lock(bytes(name), lease).get();
+        return lease;
     }
 
     @Override

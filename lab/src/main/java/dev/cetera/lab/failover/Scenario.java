@@ -146,6 +146,13 @@ record Scenario(int voters, Variant variant, Auth auth, Tokens tokens, MemberFau
                 && (fault == MemberFault.FOLLOWER_ISOLATED || fault == MemberFault.LEADER_ISOLATED);
     }
 
+    /// Returns whether `route` has a [LateClient]. Where calls are balanced one by one, such a client blocks a lock
+    /// with etcd too, depending on the balancer's choices.
+    boolean hasLateClient(Route route) {
+        return measuresGains()
+                && (route.path() == Route.PathKind.ONE_ENDPOINT || route.path() == Route.PathKind.HAPROXY_TCP);
+    }
+
     /// Returns the options that select this scenario.
     @Override
     public String toString() {

@@ -23,6 +23,9 @@ final class SharedKeys implements AutoCloseable {
 
     static final String AWAITED = "awaited/";
 
+    static final String LATE_LOCK = "late-lock/";
+    static final String LATE_ELECTION = "late-election/";
+
     private static final String BLOCKER = "/blocker";
 
     record Versions(long busy, long quiet) {}
@@ -46,6 +49,14 @@ final class SharedKeys implements AutoCloseable {
     /// Prevents that replay, which would otherwise depend on whether a watch precedes the first lock.
     void advanceRevision() {
         kv.put("unwatched", "");
+    }
+
+    void block(String lock) {
+        kv.put(lock + BLOCKER, "");
+    }
+
+    void unblock(String lock) {
+        kv.delete(lock + BLOCKER);
     }
 
     void writeBusyKey() {

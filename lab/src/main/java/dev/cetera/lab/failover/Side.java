@@ -107,11 +107,16 @@ final class Side {
         if (scenario.length() == Length.MEDIUM) {
             startCalls(workload, scenario.detectionTime(), "during the fault", Call.LONG_WRITE, Call.SHORT_READ);
         } else if (scenario.length() == Length.LONG) {
+            sleepUntil(Duration.ofSeconds(12));
+            workload.beginLateClients();
             startCalls(workload, Duration.ofSeconds(14), "during the fault", Call.SHORT_WRITE, Call.SHORT_READ);
             // One more version may have been committed without a response before the fault.
             long version = keys.busyVersion() + 2;
+            sleepUntil(Duration.ofSeconds(16));
+            workload.lateClients().forEach(client -> client.unblock(keys));
             sleepUntil(scenario.faultDuration());
             workload.applications().forEach(application -> application.judgeDuringFault(version, outcomes));
+            workload.lateClients().forEach(client -> client.judgeDuringFault(keys, outcomes));
         }
         sleepUntil(scenario.faultDuration());
         log("ending the fault");

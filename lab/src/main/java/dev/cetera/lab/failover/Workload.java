@@ -34,6 +34,7 @@ final class Workload implements AutoCloseable {
 
     private final ExecutorService tasks = Executors.newVirtualThreadPerTaskExecutor();
     private final List<Application> applications = new CopyOnWriteArrayList<>();
+    private final List<LateClient> lateClients = new CopyOnWriteArrayList<>();
     private final List<PendingCall> calls = new CopyOnWriteArrayList<>();
     private final ClientPaths paths;
     private final SharedKeys keys;
@@ -48,8 +49,9 @@ final class Workload implements AutoCloseable {
         this.outcomes = outcomes;
     }
 
-    /// Opens all watches, and then all locks, so that nothing is written between the watched keys and the last watch.
-    /// A short-lived token would not last from one pass to the next, so then each application opens both at once.
+    /// Opens all watches, and then all locks, so that nothing is written between the watched keys and the last
+    /// watch. A short-lived token would not last from one pass to the next, so then each application opens both at
+    /// once.
     void start(Scenario scenario, List<Route> routes, Deployment deployment, Drivers drivers)
             throws IOException, InterruptedException {
         boolean onePass = scenario.tokens() == Tokens.EXPIRED;
@@ -63,6 +65,11 @@ final class Workload implements AutoCloseable {
                 steps.put(Application.name(route, requireLeader), () -> {
                     var application =
                             new Application(route, requireLeader, () -> drivers.connect(route.client(), settings));
+                    if (scenario.hasLateClient(route) && !requireLeader) {
+                        var driver = drivers.connect(route.client(), settings);
+                        lateClients.add(new LateClient(
+                                application.name(), Application.watching(driver, SharedKeys.QUIET, new StreamLog())));
+                    }
                     return onePass ? withLocks(application, scenario) : application;
                 });
             }
@@ -121,6 +128,14 @@ final class Workload implements AutoCloseable {
         return List.copyOf(applications);
     }
 
+    List<LateClient> lateClients() {
+        return List.copyOf(lateClients);
+    }
+
+    void beginLateClients() {
+        lateClients.forEach(client -> client.begin(keys, tasks));
+    }
+
     /// Starts a call for each endpoint of each application, so that a round-robin balancer sends one to the victim.
     /// Behind a gRPC proxy, the applications of each kind make at least three calls together.
     void startCalls(String phase, Call call) {
@@ -174,11 +189,13 @@ final class Workload implements AutoCloseable {
         awaitAtMost(
                 RECOVERY_TIMEOUT,
                 () -> calls.stream().allMatch(call -> call.error.isDone())
+                        && lateClients.stream().allMatch(client -> client.isSettled(last.busy()))
                         && applications.stream().allMatch(application -> application.isSettled(last)));
         for (var call : calls) {
             var error = call.error.getNow("no response");
             outcomes.of(call.subject).record(call.expectation, error.isEmpty(), error);
         }
+        lateClients.forEach(client -> client.judge(last.busy(), outcomes));
         var holders = keys.owners(SharedKeys.HELD);
         applications.forEach(application -> application.judge(last, holders, outcomes));
     }
