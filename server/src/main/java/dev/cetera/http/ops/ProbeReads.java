@@ -25,7 +25,9 @@ final class ProbeReads {
         var read = new Callback<Long>() {
             @Override
             public void onSuccess(Long revision) {
-                onResult.accept(null);
+                // The read may have waited for seconds.
+                boolean isReady = node.health().current().readiness() != Assessment.Verdict.FAIL;
+                onResult.accept(isReady ? null : describe(node, Refusal.TIMED_OUT));
             }
 
             @Override

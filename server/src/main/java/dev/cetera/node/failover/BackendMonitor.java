@@ -8,6 +8,8 @@ final class BackendMonitor {
     private final StallCounter backlog = new StallCounter();
     private final OverdueSyncs overdueSyncs;
     private final StallCounter full = new StallCounter();
+    private long lastStep;
+    private long lastProgress;
     private long promptTicks = Integer.MAX_VALUE;
 
     BackendMonitor(BackendState backend, Thresholds thresholds) {
@@ -19,10 +21,13 @@ final class BackendMonitor {
     void tick() {
         long step = backend.commitStep();
         commit.tick(step != 0, step);
-        overdueSyncs.tick(step);
+        long progress = backend.backendProgress();
+        overdueSyncs.tick(step != 0, lastStep != 0 ? step != lastStep : progress != lastProgress);
+        lastStep = step;
+        lastProgress = progress;
         full.tick(backend.isDiskFull(), 0);
         // On a full disk, commits are attempted and fail.
-        backlog.tick(backend.isBackendBusy(), backend.backendProgress() + (backend.isDiskFull() ? 0 : step));
+        backlog.tick(backend.isBackendBusy(), progress + (backend.isDiskFull() ? 0 : step));
         promptTicks = stalledTicks() >= thresholds.linkTimeout() ? 0 : promptTicks + 1;
     }
 

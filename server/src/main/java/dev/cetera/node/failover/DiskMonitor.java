@@ -30,6 +30,9 @@ final class DiskMonitor {
     private int score;
     private boolean isSlow;
 
+    /// Whether a sync has completed since the last tick.
+    private boolean hasSynced;
+
     DiskMonitor(long nowNanos, Thresholds thresholds) {
         overdueSyncs = new OverdueSyncs(thresholds.election(), thresholds);
         delayedUntilNanos = nowNanos;
@@ -43,18 +46,15 @@ final class DiskMonitor {
         var _ = delaysClients(nowNanos);
         stalledTicks = 0;
         while (!pending.isEmpty() && pending.element().sequence() <= sequence) {
-            pending.remove();
+            hasSynced |= pending.remove().needsSync();
         }
     }
 
     void tick(long nowNanos) {
         boolean isLate = oldestAge(nowNanos) >= SLOW_NANOS;
         stalledTicks = pending.isEmpty() ? 0 : stalledTicks + 1;
-        overdueSyncs.tick(pending.stream()
-                .filter(Write::needsSync)
-                .mapToLong(Write::sequence)
-                .findFirst()
-                .orElse(0));
+        overdueSyncs.tick(pending.stream().anyMatch(Write::needsSync), hasSynced);
+        hasSynced = false;
         promptTicks = isLate ? 0 : promptTicks + 1;
         score = Math.clamp(score + (isLate ? SLOW_TICK_SCORE : -1L), 0, SLOW_SCORE);
         isSlow = isSlow ? score > 0 : score == SLOW_SCORE;

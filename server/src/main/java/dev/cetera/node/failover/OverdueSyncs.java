@@ -5,8 +5,8 @@ package dev.cetera.node.failover;
 final class OverdueSyncs {
     private final int limitTicks;
     private final Thresholds thresholds;
-    private long lastStep;
-    private long stepTicks;
+    private long syncTicks;
+    private long lastSyncTicks;
     private long idleTicks;
 
     /// The consecutive overdue syncs, possibly including the pending one, and their total duration.
@@ -21,20 +21,23 @@ final class OverdueSyncs {
 
     /// Records one tick.
     ///
-    /// @param step 0 if no sync is pending, and otherwise a number that changes with each completed one
-    void tick(long step) {
-        idleTicks = step == 0 ? idleTicks + 1 : 0;
-        boolean wasPrompt = lastStep != 0 && step != lastStep && stepTicks <= limitTicks;
-        // Nothing would show that an idle disk has recovered. Fast syncs also pass between two ticks.
-        if (wasPrompt || idleTicks >= limitTicks) {
+    /// @param hasCompleted whether a sync has completed since the last tick
+    void tick(boolean isPending, boolean hasCompleted) {
+        idleTicks = isPending ? 0 : idleTicks + 1;
+        if (hasCompleted) {
+            lastSyncTicks = syncTicks;
+        }
+        if (hasCompleted || !isPending) {
+            syncTicks = 0;
+        }
+        // Nothing would show that an idle disk has recovered.
+        if ((hasCompleted && lastSyncTicks <= limitTicks) || idleTicks > Math.min(lastSyncTicks, thresholds.hung())) {
             count = 0;
             totalTicks = 0;
         }
-        stepTicks = step == lastStep ? stepTicks + 1 : 1;
-        lastStep = step;
-        if (step != 0) {
+        if (isPending) {
             totalTicks++;
-            count += stepTicks == limitTicks + 1L ? 1 : 0;
+            count += syncTicks++ == limitTicks ? 1 : 0;
         }
     }
 

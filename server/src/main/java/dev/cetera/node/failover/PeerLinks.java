@@ -41,6 +41,7 @@ final class PeerLinks {
         /// At the leader: the ticks for which the peer has lacked entries and acknowledged none.
         final StallCounter unacknowledged = new StallCounter();
 
+        long match;
         final OverdueSyncs acknowledgments = new OverdueSyncs(thresholds.election(), thresholds);
 
         @Nullable
@@ -131,7 +132,8 @@ final class PeerLinks {
             long match = raft.matchIndex(id);
             boolean lacksEntries = isLeader && match < raft.lastIndex();
             link.unacknowledged.tick(lacksEntries, match);
-            link.acknowledgments.tick(lacksEntries ? match + 1 : 0);
+            link.acknowledgments.tick(lacksEntries, match != link.match);
+            link.match = match;
             if (isConnected(id) || !anyReport(report -> report.connected().contains(id))) {
                 link.intact = now;
             }

@@ -13,6 +13,7 @@ import dev.cetera.metrics.Metrics;
 import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.Node;
 import io.netty.handler.codec.http.EmptyHttpHeaders;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +25,7 @@ import java.util.function.Function;
 ///
 /// - If all voters pass `/readyz`, or one reports a failure tolerance above 0, then any voter can be killed, and a
 ///   write at each other ready voter completes within the request timeout.
-/// - If a write completes, at least one voter is ready.
+/// - If a voter has completed all its recent writes, at least one voter is ready.
 /// - With faults that etcd's probes accept and that do no harm, all are ready, and the tolerance is the full one.
 ///
 /// Each kill gets a run of its own. Confined to one thread.
@@ -46,6 +47,9 @@ public final class ReadinessSimulation {
 
     private final FaultState state;
     private final FaultyCluster cluster;
+
+    /// The writes since the middle of the settle time.
+    private final Map<Host, List<Future<Boolean>>> recentWrites = new HashMap<>();
 
     private ReadinessSimulation(FaultState state, FaultyCluster cluster) {
         this.state = state;
@@ -73,7 +77,9 @@ public final class ReadinessSimulation {
         if (state.hasWrites()) {
             writePeriodically(0);
         }
-        cluster.runFor(SETTLE_TIME);
+        cluster.runFor(SETTLE_TIME / 2);
+        recentWrites.clear();
+        cluster.runFor(SETTLE_TIME / 2);
         var ready = passing(cluster.voters(), PROBE_TIMEOUT, ReadinessSimulation::probe);
         int tolerance = highestTolerance();
         var observed = "the voters " + ready + " are ready, and the tolerance is " + tolerance;
@@ -81,10 +87,8 @@ public final class ReadinessSimulation {
         if (state.isHarmless() && (!areAllReady || tolerance != state.voters() / 2)) {
             throw cluster.violation("the faults are harmless, but only " + observed);
         }
-        if (ready.isEmpty()
-                && !passing(cluster.voters(), REQUEST_TIMEOUT, ReadinessSimulation::put)
-                        .isEmpty()) {
-            throw cluster.violation("a write completes, but no voter is ready");
+        if (ready.isEmpty() && commitsSteadily()) {
+            throw cluster.violation("the cluster commits, but no voter is ready");
         }
         if ((!areAllReady && tolerance == 0) || state.hasUnobservableDisk()) {
             return false;
@@ -99,8 +103,20 @@ public final class ReadinessSimulation {
         return true;
     }
 
+    private boolean commitsSteadily() throws Exception {
+        cluster.voters().forEach(this::write);
+        var byHost = recentWrites.values().stream().map(List::copyOf).toList();
+        cluster.runFor(REQUEST_TIMEOUT);
+        return byHost.stream()
+                .anyMatch(writes -> writes.stream().allMatch(write -> write.state() == Future.State.SUCCESS));
+    }
+
+    private void write(Host host) {
+        recentWrites.computeIfAbsent(host, _ -> new ArrayList<>()).add(call(host, ReadinessSimulation::put));
+    }
+
     private void writePeriodically(int count) {
-        var _ = call(cluster.voters().get(count % state.voters()), ReadinessSimulation::put);
+        write(cluster.voters().get(count % state.voters()));
         cluster.eventQueue.schedule(WRITE_INTERVAL, () -> writePeriodically(count + 1));
     }
 
