@@ -109,6 +109,8 @@ public final class Failover {
     public Message filter(Message message) {
         if (message instanceof Message.Heartbeat heartbeat
                 && monitor.durability() == Verdict.FAIL
+                // With the gate off, the leader may be Cetera, whose reads go on when all disks are full.
+                && (isEnabled || !monitor.backend.isDiskFull())
                 && !transport.supportsFailover(heartbeat.from())) {
             return new Message.Heartbeat(
                     heartbeat.to(), heartbeat.from(), heartbeat.term(), heartbeat.commit(), Message.NO_CONTEXT);

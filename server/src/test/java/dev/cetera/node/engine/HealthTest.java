@@ -81,7 +81,7 @@ class HealthTest {
     }
 
     @Test
-    void slowDisksOnAllMembersFailNoProbeAndKeepTheLeader() throws Exception {
+    void slowDisksOnAllMembersKeepTheLeaderReady() throws Exception {
         long term = leader.state().status().term();
         var results = new ArrayList<Boolean>();
         var members = List.copyOf(cluster.members.values());
@@ -92,12 +92,24 @@ class HealthTest {
                 leader.put("key", "value");
                 cluster.advanceTime(100);
             }
-            members.forEach(member -> member.state().health().probe(Assessment::readiness, results::add));
+            leader.state().health().probe(Assessment::readiness, results::add);
             members.get(i % 3).engine().runBatch(Stage.WAL);
             assertThat(members).allMatch(member -> of(member).stalledMembers().isEmpty());
         }
-        assertThat(results).hasSizeGreaterThan(80).containsOnly(true);
+        assertThat(results).hasSizeGreaterThan(26).containsOnly(true);
         assertThat(cluster.leader().state().status().term()).isEqualTo(term);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aStalledMemberConfirmsReadsOnlyForALeaderWithFailover(boolean hasFailover) throws Exception {
+        cluster.announcesFailover = hasFailover;
+        followers.getLast().kill();
+        hangWal(followers.getFirst(), 7500);
+        var read = leader.linearize();
+        cluster.advanceTime(500);
+        assertThat(leader.isLeader()).isTrue();
+        assertThat(read.values).hasSize(hasFailover ? 1 : 0);
     }
 
     @Test

@@ -310,6 +310,7 @@ class LeadershipTest {
                 cluster.leader().put("key", "x".repeat(1_000));
                 commitAndAdvance(cluster, 100);
             }
+            cluster.announcesFailover = true;
             assertThat(canRead(cluster)).isTrue();
 
             cluster.leader().kill();

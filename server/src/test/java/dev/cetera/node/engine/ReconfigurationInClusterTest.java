@@ -104,6 +104,8 @@ class ReconfigurationInClusterTest {
             }
             assertThat(removedMember.removalCount).isEqualTo(1);
 
+            removedMember.stop();
+            removedMember.start();
             remove(cluster.leader(), removedMember.id());
             cluster.advanceTime(1_500);
             removedMember.removalCount = 0;

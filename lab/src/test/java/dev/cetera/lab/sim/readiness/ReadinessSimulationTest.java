@@ -1,0 +1,42 @@
+package dev.cetera.lab.sim.readiness;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.lab.sim.runner.SimCommand;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+class ReadinessSimulationTest {
+    @BeforeAll
+    static void disableLogging() {
+        SimCommand.disableLogging();
+    }
+
+    @Test
+    void readinessHoldsForEachFaultOfThreeVoters() throws Exception {
+        check(FaultStates.ofThreeVoters(1));
+    }
+
+    @Test
+    void readinessHoldsInLargerClusters() throws Exception {
+        check(LongStream.range(0, 8).mapToObj(FaultStates::sample).toList());
+    }
+
+    @Test
+    @Tag("release")
+    void readinessHoldsForEachPairOfFaultsAndManySamples() throws Exception {
+        check(FaultStates.ofThreeVoters(2));
+        check(LongStream.range(0, 200).mapToObj(FaultStates::sample).toList());
+    }
+
+    private static void check(List<FaultState> states) throws Exception {
+        int promises = 0;
+        for (var state : states) {
+            promises += ReadinessSimulation.check(state) ? 1 : 0;
+        }
+        assertThat(promises).as("states in which members were stopped").isPositive();
+    }
+}

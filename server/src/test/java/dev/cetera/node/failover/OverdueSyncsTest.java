@@ -1,0 +1,34 @@
+package dev.cetera.node.failover;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class OverdueSyncsTest {
+    /// A positive number is a sync of so many ticks, 0 is one between two ticks, and a negative number is a pause.
+    @ParameterizedTest
+    @CsvSource({
+        "300, false",
+        "20 20 20, false",
+        "20 20 20 20, true",
+        "60 11, true",
+        "60 -30 60, true",
+        "60 60 0, false",
+        "60 60 5 60, false",
+        "60 60 -61, false",
+        "10 10 10 10 10 10 10 10, false",
+        "20 -30 20 -30 20 -30 20, false"
+    })
+    void onlyConsecutiveOverdueSyncsOfABusyDiskCount(String history, boolean isLasting) {
+        var syncs = new OverdueSyncs(10, new Thresholds(2, 6, 4, 8, 10, 50, 100, 70, 280));
+        for (var step : history.split(" ", -1)) {
+            int ticks = Integer.parseInt(step);
+            for (int i = 0; i < Math.abs(ticks); i++) {
+                syncs.tick(ticks > 0, false);
+            }
+            syncs.tick(false, ticks >= 0);
+        }
+        assertThat(syncs.isLasting()).isEqualTo(isLasting);
+    }
+}
