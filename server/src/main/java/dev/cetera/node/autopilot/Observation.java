@@ -2,7 +2,6 @@ package dev.cetera.node.autopilot;
 
 import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.api.etcdserverpb.AlarmMember;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -45,7 +44,8 @@ record Observation(
     }
 
     /// Returns how many voters can fail before writes stop at another; negative if they may have stopped. Once a
-    /// link is cut, a voter without faults must remain to lead.
+    /// link is cut, a voter without faults must remain to lead, and each candidate must reach a quorum: one that
+    /// cannot win disrupts the others.
     int failureTolerance() {
         var unreliable = reports(members)
                 .flatMap(report -> report.getUnreliableIDsList().stream())
@@ -54,15 +54,15 @@ record Observation(
                 membersMatching(member -> member.isVoter() && member.isHealthy() && !unreliable.contains(member.id()));
         int spare = reliable.size() - quorum(voters().size());
         var voterIds = voters().stream().map(ObservedMember::id).toList();
-        if (reports(reliable).allMatch(report -> Collections.disjoint(report.getCutLinkIDsList(), voterIds))) {
-            return spare;
-        }
-        return Math.min(
-                spare,
-                (int) reports(reliable)
-                                .filter(report -> report.getFaultsCount() == 0)
-                                .count()
-                        - 1);
+        long mostCuts = reports(reliable)
+                .mapToLong(report -> report.getCutLinkIDsList().stream()
+                        .filter(voterIds::contains)
+                        .count())
+                .max()
+                .orElse(0);
+        long faultless =
+                reports(reliable).filter(report -> report.getFaultsCount() == 0).count();
+        return mostCuts == 0 ? spare : (int) Math.min(spare - mostCuts, faultless - 1);
     }
 
     private static Stream<MemberReport> reports(List<ObservedMember> observed) {

@@ -26,8 +26,9 @@ final class Redundancy {
                                 .allMatch(report -> report != null && report.isReady()));
     }
 
-    /// Returns whether this member is withdrawn because only the leader reaches all voters. One follower is enough
-    /// for that: of those with a cut link, the one with the highest ID.
+    /// Returns whether this member is withdrawn because only the leader reaches all voters, or because its
+    /// campaigns could only disrupt an election. One follower is enough for that: of those with a cut link, the one
+    /// with the highest ID.
     boolean isWithdrawnForLinks(Raft raft) {
         var followers = followers(raft);
         var leaderReport = links.report(raft.status().leader());
@@ -38,11 +39,13 @@ final class Redundancy {
                 || !leaderReport.heard().containsAll(followers)) {
             return false;
         }
+        int voters = followers.size() + 1;
+        boolean hasSpareLink = voters - followers.stream().filter(links::isCut).count() > voters / 2 + 1;
         var reporting =
                 followers.stream().filter(leaderReport.connected()::contains).toList();
         return reporting.stream().filter(id -> id != self).allMatch(id -> {
             var report = links.report(id);
-            return report != null && report.reaches(id, reporting) ? !report.canLead() : id < self;
+            return report != null && report.reaches(id, reporting) ? !(report.canLead() && hasSpareLink) : id < self;
         });
     }
 
