@@ -38,7 +38,7 @@ public final class Session implements AutoCloseable {
     private final Client client;
     private final Duration ttl;
     private final KeepAlive lease;
-    private final WaiterLeasePool waiterLeases;
+    private final WaiterLeases waiterLeases;
     private final SessionMonitor monitor;
     private final AtomicBoolean isLossReported = new AtomicBoolean();
     private final ReadOnlyFuture<EtcdException> lost = new ReadOnlyFuture<>();
@@ -48,7 +48,7 @@ public final class Session implements AutoCloseable {
         this.ttl = ttl;
         this.monitor = new SessionMonitor(client);
         this.lease = keepAlive.apply(monitor);
-        this.waiterLeases = new WaiterLeasePool(client, ttl, monitor, this::markLost);
+        this.waiterLeases = new WaiterLeases(client, ttl, monitor, this::markLost);
         monitor.start(this::state, waiterLeases::verifyHeldKey, this::markLost);
         var unused = lease.lost().thenAccept(this::markLost);
     }
@@ -172,7 +172,7 @@ public final class Session implements AutoCloseable {
         WaiterKey.await(revocations);
     }
 
-    WaiterLeasePool waiterLeases() {
+    WaiterLeases waiterLeases() {
         return waiterLeases;
     }
 }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// These leases invalidate abandoned requests. A member that was paused may apply such a request at any time, however
 /// long ago the waiter left, unless the lease in the request is gone. A lease that an in-flight request may still name
 /// is therefore revoked; all others are reused, which costs no request. Guarded by its lock.
-final class WaiterLeasePool {
+final class WaiterLeases {
     /// The maximum number of leases kept for reuse.
     private static final int MAX_IDLE = 8;
 
@@ -59,7 +59,7 @@ final class WaiterLeasePool {
     /// Creates an empty pool.
     ///
     /// @param onLost called when a lease is lost while a waiter key uses it
-    WaiterLeasePool(Client client, Duration ttl, LeaseListener listener, Consumer<EtcdException> onLost) {
+    WaiterLeases(Client client, Duration ttl, LeaseListener listener, Consumer<EtcdException> onLost) {
         this.listener = listener;
         this.client = client;
         this.ttl = ttl;
