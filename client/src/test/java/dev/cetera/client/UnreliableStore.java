@@ -2,21 +2,32 @@ package dev.cetera.client;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
 import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
+import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
+import dev.cetera.api.etcdserverpb.LeaseRevokeResponse;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.PutResponse;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RangeResponse;
+import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest.FilterType;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
 import dev.cetera.api.mvccpb.Event;
 import io.grpc.Server;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -30,34 +41,61 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 
 /// A store with history and leases, behind a network that delays, reorders and drops its responses. Guarded by its own
 /// lock.
-final class UnreliableStore implements AutoCloseable {
+public final class UnreliableStore implements AutoCloseable {
     private final Random random;
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     private final Server server;
 
-    /// The change of each revision from 2 on.
-    private final List<Event> history = new ArrayList<>();
-
     private final List<Outlet<?>> streams = new ArrayList<>();
-    private final List<Consumer<Event>> watchers = new ArrayList<>();
-    private final Map<Long, Long> leaseDeadlines = new HashMap<>();
-    private long clusterId = 1;
-    private long compactRevision;
-    private long ttlSeconds;
+    private final List<Consumer<List<Event>>> watchers = new ArrayList<>();
+    private final Map<Long, LeaseTerm> leases = new HashMap<>();
+    private final ModelKeyspace keys =
+            new ModelKeyspace(leases::containsKey, events -> watchers.forEach(watcher -> watcher.accept(events)));
+    private long lastLeaseId;
     volatile int minDelayMillis;
     volatile int maxDelayMillis = 10;
-    volatile double lossRate;
+    public volatile double lossRate;
 
-    UnreliableStore(long seed) throws IOException {
+    /// While false, renewals get no response, so no client notices a restore through them.
+    public volatile boolean servesRenewals = true;
+
+    /// Runs the lease grants.
+    volatile Executor grantExecutor = Runnable::run;
+
+    private record LeaseTerm(long ttlSeconds, long startNanos) {
+        boolean isOver() {
+            return System.nanoTime() - startNanos >= TimeUnit.SECONDS.toNanos(ttlSeconds);
+        }
+    }
+
+    /// A state of the store.
+    ///
+    /// @param leaseTtls the TTL in seconds of each lease
+    public record Backup(long revision, Map<Long, Long> leaseTtls) {}
+
+    /// How the revision and the cluster ID continue after a restore.
+    public enum Restore {
+        /// At the revision of the backup.
+        PLAIN,
+        /// The same, but other writes reach the earlier revision before any client has reconnected.
+        CAUGHT_UP,
+        /// With `--bump-revision` and `--mark-compacted`.
+        BUMPED,
+        /// At the revision of the backup, with another cluster ID.
+        NEW_ID
+    }
+
+    public UnreliableStore(long seed) throws IOException {
         random = new Random(seed);
         server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .addService(new KvService())
@@ -65,34 +103,34 @@ final class UnreliableStore implements AutoCloseable {
                 .addService(new LeaseService())
                 .build()
                 .start();
+        var unused = timer.scheduleWithFixedDelay(this::expireLeases, 50, 50, TimeUnit.MILLISECONDS);
     }
 
-    String endpoint() {
+    public String endpoint() {
         return "http://127.0.0.1:" + server.getPort();
     }
 
     synchronized long revision() {
-        return history.size() + 1L;
+        return keys.revision;
     }
 
     /// Puts a random value at a random key, or deletes that key.
     synchronized void change() {
         var key = ByteString.copyFromUtf8("k" + random.nextInt(8));
-        var event = Event.newBuilder();
-        event.getKvBuilder()
-                .setKey(key)
-                .setModRevision(revision() + 1)
-                .setValue(ByteString.copyFromUtf8("" + random.nextInt()));
-        event.setType(random.nextInt(3) == 0 ? Event.EventType.DELETE : Event.EventType.PUT);
-        history.add(event.build());
-        watchers.forEach(watcher -> watcher.accept(event.build()));
+        var value = ByteString.copyFromUtf8("" + random.nextInt());
+        if (random.nextInt(3) == 0) {
+            keys.delete(key);
+        } else {
+            keys.put(PutRequest.newBuilder().setKey(key).setValue(value).build());
+        }
+        keys.commit();
     }
 
-    synchronized void compact() {
-        compactRevision = revision();
+    public synchronized void compact() {
+        keys.compactRevision = revision();
     }
 
-    synchronized void breakStreams() {
+    public synchronized void breakStreams() {
         streams.forEach(Outlet::fail);
         streams.clear();
         watchers.clear();
@@ -101,36 +139,92 @@ final class UnreliableStore implements AutoCloseable {
     /// Goes back to a revision, and makes some changes before any client has reconnected.
     synchronized void restore(long revision, boolean changesId, int changes) {
         breakStreams();
-        history.subList((int) revision - 1, history.size()).clear();
-        compactRevision = Math.min(compactRevision, revision);
-        clusterId += changesId ? 1 : 0;
+        keys.revertTo(revision);
+        keys.clusterId += changesId ? 1 : 0;
         for (int i = 0; i < changes; i++) {
             change();
         }
     }
 
+    /// Returns to a backup. As in etcd, each of its leases begins a full TTL.
+    public synchronized void restore(Backup backup, Restore kind) {
+        leases.clear();
+        backup.leaseTtls().forEach(this::startLease);
+        restore(
+                backup.revision(),
+                kind == Restore.NEW_ID,
+                kind == Restore.CAUGHT_UP ? (int) (revision() - backup.revision()) : 0);
+        if (kind == Restore.BUMPED) {
+            keys.revision += 1_000_000;
+            compact();
+        }
+    }
+
+    public synchronized Backup backup() {
+        var ttls = new HashMap<Long, Long>();
+        leases.forEach((id, term) -> ttls.put(id, term.ttlSeconds()));
+        return new Backup(revision(), ttls);
+    }
+
     synchronized List<KeyValue> content() {
-        return contentAt(revision()).map(Protos::keyValue).toList();
+        return content("");
     }
 
-    private Stream<dev.cetera.api.mvccpb.KeyValue> contentAt(long revision) {
-        var last = new TreeMap<String, Event>();
-        history.subList(0, (int) revision - 1)
-                .forEach(event -> last.put(event.getKv().getKey().toStringUtf8(), event));
-        return last.values().stream()
-                .filter(event -> event.getType() == Event.EventType.PUT)
-                .map(Event::getKv);
+    /// Returns the keys with a prefix, in key order.
+    public synchronized List<KeyValue> content(String prefix) {
+        return keys.content(0).stream()
+                .map(Protos::keyValue)
+                .filter(kv -> kv.key().string().startsWith(prefix))
+                .toList();
     }
 
-    synchronized boolean hasLease(long id) {
-        return leaseDeadlines.containsKey(id) && leaseDeadlines.get(id) - System.nanoTime() > 0;
+    /// Runs a transaction without a client.
+    public synchronized TxnResponse commit(Txn txn) {
+        return Protos.txnResponse(keys.txn(Protos.txn(txn)));
     }
 
-    private ResponseHeader header() {
-        return ResponseHeader.newBuilder()
-                .setClusterId(clusterId)
-                .setRevision(revision())
-                .build();
+    /// Returns the number of watch and keep-alive streams that were opened since they last broke.
+    public synchronized int streamCount() {
+        return streams.size();
+    }
+
+    /// Returns the number of watches that were created since the streams last broke.
+    public synchronized int watchCount() {
+        return watchers.size();
+    }
+
+    public synchronized boolean hasLease(long id) {
+        var term = leases.get(id);
+        return term != null && !term.isOver();
+    }
+
+    private void startLease(long id, long ttlSeconds) {
+        leases.put(id, new LeaseTerm(ttlSeconds, System.nanoTime()));
+    }
+
+    private synchronized void expireLeases() {
+        List.copyOf(leases.keySet()).stream().filter(id -> !hasLease(id)).forEach(this::revoke);
+    }
+
+    private void revoke(long id) {
+        if (leases.remove(id) == null) {
+            throw Refusal.LEASE_NOT_FOUND.status().asRuntimeException();
+        }
+        keys.content(0).stream().filter(kv -> kv.getLease() == id).forEach(kv -> keys.delete(kv.getKey()));
+        keys.commit();
+    }
+
+    private synchronized <A> void respond(StreamObserver<A> observer, Supplier<A> handler) {
+        if (timer.isShutdown()) {
+            return;
+        }
+        try {
+            var outlet = new Outlet<>(observer);
+            outlet.send(handler.get());
+            outlet.delay(observer::onCompleted);
+        } catch (StatusRuntimeException e) {
+            observer.onError(e);
+        }
     }
 
     @Override
@@ -199,24 +293,34 @@ final class UnreliableStore implements AutoCloseable {
     private final class KvService extends KVGrpc.KVImplBase {
         @Override
         public void range(RangeRequest request, StreamObserver<RangeResponse> observer) {
-            synchronized (UnreliableStore.this) {
-                long revision = request.getRevision() == 0 ? revision() : request.getRevision();
-                if (revision > revision() || revision < compactRevision) {
-                    observer.onError((revision > revision() ? Refusal.FUTURE_REVISION : Refusal.COMPACTED)
-                            .status()
-                            .asException());
-                    return;
-                }
-                var kvs = contentAt(revision)
-                        .filter(kv ->
-                                !request.getRangeEnd().isEmpty() || kv.getKey().equals(request.getKey()));
-                var outlet = new Outlet<>(observer);
-                outlet.send(RangeResponse.newBuilder()
-                        .setHeader(header())
-                        .addAllKvs(kvs.toList())
-                        .build());
-                outlet.delay(observer::onCompleted);
-            }
+            respond(observer, () -> keys.range(request));
+        }
+
+        @Override
+        public void txn(TxnRequest request, StreamObserver<dev.cetera.api.etcdserverpb.TxnResponse> observer) {
+            respond(observer, () -> keys.txn(request));
+        }
+
+        @Override
+        public void put(PutRequest request, StreamObserver<PutResponse> observer) {
+            respond(
+                    observer,
+                    () -> PutResponse.newBuilder()
+                            .setHeader(apply(RequestOp.newBuilder().setRequestPut(request)))
+                            .build());
+        }
+
+        @Override
+        public void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> observer) {
+            respond(
+                    observer,
+                    () -> DeleteRangeResponse.newBuilder()
+                            .setHeader(apply(RequestOp.newBuilder().setRequestDeleteRange(request)))
+                            .build());
+        }
+
+        private ResponseHeader apply(RequestOp.Builder op) {
+            return keys.txn(TxnRequest.newBuilder().addSuccess(op).build()).getHeader();
         }
     }
 
@@ -228,29 +332,42 @@ final class UnreliableStore implements AutoCloseable {
             var outlet = new Outlet<>(observer);
             return outlet.serve(request -> {
                 if (request.hasCreateRequest()) {
-                    long start = request.getCreateRequest().getStartRevision();
-                    create(outlet, nextId++, start == 0 ? revision() + 1 : start);
+                    create(outlet, nextId++, request.getCreateRequest());
                 }
             });
         }
 
-        private void create(Outlet<WatchResponse> outlet, long id, long start) {
+        private void create(Outlet<WatchResponse> outlet, long id, WatchCreateRequest request) {
+            long start = request.getStartRevision() == 0 ? revision() + 1 : request.getStartRevision();
             Supplier<WatchResponse.Builder> response =
-                    () -> WatchResponse.newBuilder().setHeader(header()).setWatchId(id);
+                    () -> WatchResponse.newBuilder().setHeader(keys.header()).setWatchId(id);
             outlet.send(response.get().setCreated(true).build());
-            if (start < compactRevision) {
+            if (start < keys.compactRevision) {
                 outlet.send(response.get()
                         .setCanceled(true)
-                        .setCompactRevision(compactRevision)
+                        .setCompactRevision(keys.compactRevision)
                         .build());
                 return;
             }
-            Consumer<Event> watcher = event -> {
-                if (event.getKv().getModRevision() >= start) {
-                    outlet.send(response.get().addEvents(event).build());
+            Consumer<List<Event>> watcher = events -> {
+                var matching = events.stream()
+                        .filter(event -> event.getKv().getModRevision() >= start
+                                && ModelKeyspace.contains(request.getKey(), request.getRangeEnd(), event.getKv())
+                                && !request.getFiltersList()
+                                        .contains(
+                                                event.getType() == Event.EventType.PUT
+                                                        ? FilterType.NOPUT
+                                                        : FilterType.NODELETE))
+                        .toList();
+                if (!matching.isEmpty()) {
+                    outlet.send(response.get().addAllEvents(matching).build());
                 }
             };
-            history.forEach(watcher);
+            keys.eventsFrom(start).stream()
+                    .collect(Collectors.groupingBy(
+                            event -> event.getKv().getModRevision(), TreeMap::new, Collectors.toList()))
+                    .values()
+                    .forEach(watcher);
             watchers.add(watcher);
         }
     }
@@ -258,31 +375,46 @@ final class UnreliableStore implements AutoCloseable {
     private final class LeaseService extends LeaseGrpc.LeaseImplBase {
         @Override
         public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> observer) {
-            synchronized (UnreliableStore.this) {
-                ttlSeconds = request.getTTL();
-                long id = leaseDeadlines.size() + 1L;
-                observer.onNext(LeaseGrantResponse.newBuilder()
-                        .setHeader(header())
-                        .setID(id)
-                        .setTTL(renew(id))
-                        .build());
-                observer.onCompleted();
-            }
+            grantExecutor.execute(() -> respond(observer, () -> {
+                startLease(++lastLeaseId, request.getTTL());
+                return LeaseGrantResponse.newBuilder()
+                        .setHeader(keys.header())
+                        .setID(lastLeaseId)
+                        .setTTL(request.getTTL())
+                        .build();
+            }));
         }
 
+        @Override
+        public void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> observer) {
+            respond(observer, () -> {
+                revoke(request.getID());
+                return LeaseRevokeResponse.newBuilder().setHeader(keys.header()).build();
+            });
+        }
+
+        /// Returns the TTL, or 0 if the lease is gone.
         private long renew(long id) {
-            leaseDeadlines.put(id, System.nanoTime() + TimeUnit.SECONDS.toNanos(ttlSeconds));
-            return ttlSeconds;
+            var term = leases.get(id);
+            if (term == null || term.isOver()) {
+                return 0;
+            }
+            startLease(id, term.ttlSeconds());
+            return term.ttlSeconds();
         }
 
         @Override
         public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> observer) {
             var outlet = new Outlet<>(observer);
-            return outlet.serve(request -> outlet.send(LeaseKeepAliveResponse.newBuilder()
-                    .setHeader(header())
-                    .setID(request.getID())
-                    .setTTL(hasLease(request.getID()) ? renew(request.getID()) : 0)
-                    .build()));
+            return outlet.serve(request -> {
+                if (servesRenewals) {
+                    outlet.send(LeaseKeepAliveResponse.newBuilder()
+                            .setHeader(keys.header())
+                            .setID(request.getID())
+                            .setTTL(renew(request.getID()))
+                            .build());
+                }
+            });
         }
     }
 }
