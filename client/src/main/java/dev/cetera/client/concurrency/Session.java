@@ -5,7 +5,6 @@ import dev.cetera.client.CanceledException;
 import dev.cetera.client.Client;
 import dev.cetera.client.DeadlineException;
 import dev.cetera.client.EtcdException;
-import dev.cetera.client.HistoryChangedException;
 import dev.cetera.client.KeepAlive;
 import dev.cetera.client.LeaseListener;
 import dev.cetera.client.RefusedException;
@@ -122,14 +121,12 @@ public final class Session implements AutoCloseable {
         return lost;
     }
 
-    /// Marks the session as lost. Waiter keys are not deleted here, because their holders are only now being
-    /// notified; they remain until they are released or expire. Their renewals stop first, since dependents of
-    /// `lost` may wait for the expiry.
+    /// Marks the session as lost. Its keys are not deleted here, because their holders are only now being notified;
+    /// they remain until they are released or expire. All renewals stop first, since dependents of `lost` may wait
+    /// for the expiry.
     private void markLost(EtcdException cause) {
         if (isLossReported.compareAndSet(false, true)) {
-            if (cause instanceof HistoryChangedException) {
-                lease.close(); // its keys would otherwise block other clients
-            }
+            lease.close();
             waiterLeases.orphan();
             monitor.publish(State.LOST);
             lost.completeInternal(cause);
