@@ -141,6 +141,10 @@ final class KeepAliveManager {
             tickTask = calls.transport().schedulePeriodic(() -> serial.execute(this::tickIfDue), TICK_NANOS);
         }
         long now = System.nanoTime();
+        if (stream != null && stream.isOpen && stream.isResumed && !stream.hasResponded && stream.pending.isEmpty()) {
+            // The checks for a restore wait for the first response, so one lease is renewed early.
+            leases.stream().findFirst().ifPresent(lease -> lease.renewAtNanos = now);
+        }
         boolean isLate = scanLeases(now);
         // A stream that has not opened may only be waiting for a connection, but replacing it is harmless.
         if (stream != null
