@@ -38,7 +38,8 @@ public final class DoubleBarrier {
         WaiterKey.await(
                 session.waiterLeases().pendingRevocations()); // a key that is still being removed must not count
         var deadline = SessionDeadline.of(session);
-        var ownKey = WaiterKey.create(deadline, waitersPrefix, Value.EMPTY);
+        var noPredecessors = KeyRange.of(waitersPrefix);
+        var ownKey = WaiterKey.create(deadline, waitersPrefix, noPredecessors, Value.EMPTY);
         try {
             awaitAll(deadline);
         } catch (RuntimeException e) {

@@ -35,7 +35,7 @@ public final class Election {
     public Leadership campaign(Session session, Value proclamation) {
         var deadline = SessionDeadline.of(session);
         var waiter = WaiterKey.create(deadline, prefix, proclamation);
-        waiter.awaitFirstInQueue(KeyRange.prefix(prefix), deadline);
+        waiter.acquire(deadline);
         return new Leadership(waiter);
     }
 
@@ -75,13 +75,22 @@ public final class Election {
             this.listener = listener;
         }
 
+        /// Returns whether the change is only the [claim][WaiterKey] of a leader that has waited.
+        private static boolean isClaim(@Nullable KeyValue before, KeyValue after) {
+            return before != null
+                    && before.version() == 1
+                    && before.key().equals(after.key())
+                    && before.createRevision() == after.createRevision()
+                    && before.value().equals(after.value());
+        }
+
         private void update() {
             lock.lock();
             try {
                 var leader = view.all().stream()
                         .min(Comparator.comparingLong(KeyValue::createRevision))
                         .orElse(null);
-                boolean isNew = leader != null && !leader.equals(lastLeader);
+                boolean isNew = leader != null && !leader.equals(lastLeader) && !isClaim(lastLeader, leader);
                 lastLeader = leader;
                 if (isNew) {
                     listener.accept(leader);
@@ -100,7 +109,7 @@ public final class Election {
 
         Leadership(WaiterKey waiter) {
             this.waiter = waiter;
-            this.modRevision = waiter.createRevision();
+            this.modRevision = waiter.modRevision();
         }
 
         /// Returns the leader's key.
@@ -115,10 +124,10 @@ public final class Election {
 
         /// Returns a transaction condition that holds only while this candidate is the leader.
         public Compare isLeader() {
-            return waiter.existsCondition();
+            return waiter.guard();
         }
 
-        /// Returns whether the session, and with it the leadership, is still valid according to the local clock.
+        /// Returns whether the leader has not resigned and its session is still valid, according to the local clock.
         public boolean isAlive() {
             return waiter.isAlive();
         }
@@ -133,7 +142,7 @@ public final class Election {
             while (true) {
                 // An abandoned attempt may be applied at any later time. The comparison keeps it from overwriting a
                 // newer value.
-                var txn = Txn.when(Compare.modRevision(key).equalTo(modRevision))
+                var txn = Txn.when(isLeader(), Compare.modRevision(key).equalTo(modRevision))
                         .then(put)
                         .otherwise(Op.get(key));
                 var response = SessionDeadline.of(session)
@@ -144,7 +153,7 @@ public final class Election {
                 }
                 var current = response.get(0)
                         .first()
-                        .filter(kv -> kv.createRevision() == waiter.createRevision())
+                        .filter(waiter::isHeldIn)
                         .orElseThrow(() -> new ClientException(ClientException.Reason.ELECTION_NOT_LEADER));
                 modRevision = current.modRevision();
                 if (current.value().equals(proclamation)) {

@@ -3,7 +3,6 @@ package dev.cetera.client.concurrency;
 import dev.cetera.client.Compare;
 import dev.cetera.client.DeadlineException;
 import dev.cetera.client.Key;
-import dev.cetera.client.KeyRange;
 import dev.cetera.client.Value;
 import java.time.Duration;
 import java.util.Optional;
@@ -57,7 +56,7 @@ public final class Mutex {
         var deadline = SessionDeadline.of(session);
         var waiter = WaiterKey.create(deadline, prefix, Value.EMPTY);
         try {
-            if (waiter.isFirstInQueue(KeyRange.prefix(prefix), deadline)) {
+            if (waiter.tryAcquire(deadline)) {
                 return Optional.of(new Held(waiter));
             }
         } catch (RuntimeException e) {
@@ -70,7 +69,7 @@ public final class Mutex {
 
     private Held lock(SessionDeadline deadline) {
         var waiter = WaiterKey.create(deadline, prefix, Value.EMPTY);
-        waiter.awaitFirstInQueue(KeyRange.prefix(prefix), deadline);
+        waiter.acquire(deadline);
         return new Held(waiter);
     }
 
@@ -92,12 +91,13 @@ public final class Mutex {
             return waiter.key();
         }
 
-        /// Returns a transaction condition that holds only while the lock is held.
+        /// Returns a transaction condition that holds only while the lock is held. The conditions of two holders that
+        /// exclude each other never hold together, even after the cluster was restored from a backup.
         public Compare isHeld() {
-            return waiter.existsCondition();
+            return waiter.guard();
         }
 
-        /// Returns whether the session, and with it the lock, is still valid according to the local clock.
+        /// Returns whether the lock is unreleased and its session still valid, according to the local clock.
         public boolean isAlive() {
             return waiter.isAlive();
         }

@@ -19,16 +19,17 @@ public final class ReadWriteMutex {
     /// Acquires the read lock, blocking until no writer is ahead in the queue.
     public Mutex.Held readLock() {
         var deadline = SessionDeadline.of(session);
-        var waiter = WaiterKey.create(deadline, prefix.plus("read/"), Value.EMPTY);
-        waiter.awaitFirstInQueue(KeyRange.prefix(prefix.plus("write/")), deadline);
+        var waiter =
+                WaiterKey.create(deadline, prefix.plus("read/"), KeyRange.prefix(prefix.plus("write/")), Value.EMPTY);
+        waiter.acquire(deadline);
         return new Mutex.Held(waiter);
     }
 
     /// Acquires the write lock, blocking until no reader or writer is ahead in the queue.
     public Mutex.Held writeLock() {
         var deadline = SessionDeadline.of(session);
-        var waiter = WaiterKey.create(deadline, prefix.plus("write/"), Value.EMPTY);
-        waiter.awaitFirstInQueue(KeyRange.prefix(prefix), deadline);
+        var waiter = WaiterKey.create(deadline, prefix.plus("write/"), KeyRange.prefix(prefix), Value.EMPTY);
+        waiter.acquire(deadline);
         return new Mutex.Held(waiter);
     }
 }

@@ -18,7 +18,7 @@ import java.util.function.Function;
 /// A lease that is kept alive while this process runs. Attached keys are deleted when the session is closed, or when
 /// the process dies or loses contact with the cluster for longer than the TTL.
 ///
-/// Locks and elections use additional leases, one for each concurrent acquisition. These share the session's TTL and
+/// Locks and elections use additional leases, one for each acquisition. These share the session's TTL and
 /// lifetime: losing any of them loses the session.
 public final class Session implements AutoCloseable {
     /// The default TTL, 60 seconds.
@@ -48,7 +48,7 @@ public final class Session implements AutoCloseable {
         this.monitor = new SessionMonitor(client);
         this.lease = keepAlive.apply(monitor);
         this.waiterLeases = new WaiterLeases(client, ttl, monitor, this::markLost);
-        monitor.start(this::state, waiterLeases::verifyHeldKey, this::markLost);
+        monitor.start(this::state, waiterLeases::onResumed, this::markLost);
         var unused = lease.lost().thenAccept(this::markLost);
     }
 

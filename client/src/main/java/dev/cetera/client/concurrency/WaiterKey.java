@@ -12,6 +12,7 @@ import dev.cetera.client.KV;
 import dev.cetera.client.KeepAlive;
 import dev.cetera.client.Key;
 import dev.cetera.client.KeyRange;
+import dev.cetera.client.KeyValue;
 import dev.cetera.client.Op;
 import dev.cetera.client.PutOption;
 import dev.cetera.client.RefusedException;
@@ -29,73 +30,81 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// revision. A waiter's turn comes when no key precedes its own. Revisions increase, so the number is a fencing token:
 /// every later waiter has a higher one.
 ///
-/// The key belongs to this waiter alone, so creating and deleting it are idempotent, and both are retried while the
-/// session is alive. An abandoned request may still be applied at any later time. A late delete finds a different
-/// create revision and does nothing. A late put would recreate the key after the waiter has left, and nothing would
-/// delete it. The lease is therefore revoked when such a waiter leaves, which makes members reject the put.
+/// The key is named after a [lease][WaiterLeases] that belongs to this waiter alone, so creating and deleting it are
+/// idempotent, and both are retried while the session is alive.
+///
+/// That the key exists does not prove that it holds the lock, because a restore can bring its predecessors back. A
+/// waiter therefore acquires the lock only by a transaction that writes the key and finds no predecessor: the creation,
+/// or after a wait the *claim*, which puts the same value again. The [#guard] requires that write, so it fails in every
+/// earlier state of the store.
+///
+/// Confined to one thread until it holds the lock, and thread-safe from then on.
 final class WaiterKey {
     /// The longest time until a waiter notices that its session is lost.
     static final long SESSION_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
     /// The interval at which the queue is read again, even without a watch event.
-    private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
+    static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final Session session;
     private final KeepAlive lease;
     private final Key key;
-    private final long createRevision;
-    private final boolean putInDoubt;
+    private final KeyRange blockingKeys;
+    private final Op.Put put;
     private final AtomicBoolean hasLeft = new AtomicBoolean();
 
-    /// Creates a handle to an existing key.
-    ///
-    /// @param putInDoubt whether an abandoned put of the key may still be applied
-    private WaiterKey(Session session, KeepAlive lease, Key key, long createRevision, boolean putInDoubt) {
+    /// The key as of the last [#write].
+    private volatile KeyValue state;
+
+    private volatile boolean hasAcquired;
+
+    private WaiterKey(Session session, KeepAlive lease, Key prefix, KeyRange blockingKeys, Value value) {
         this.session = session;
         this.lease = lease;
-        this.key = key;
-        this.createRevision = createRevision;
-        this.putInDoubt = putInDoubt;
+        this.key = prefix.plus(Long.toHexString(lease.leaseId()));
+        this.blockingKeys = blockingKeys;
+        this.put = Op.put(key, value, PutOption.DEFAULTS.withLease(lease.leaseId()));
+        this.state = new KeyValue(key, value, 0, 0, 0, 0);
     }
 
     /// Creates a key at the end of a queue.
     ///
-    /// @param prefix the prefix of the queue's keys
-    static WaiterKey create(SessionDeadline deadline, Key prefix, Value value) {
-        var leases = deadline.session().waiterLeases();
+    /// @param prefix the prefix of the key
+    /// @param blockingKeys the range of its predecessors
+    static WaiterKey create(SessionDeadline deadline, Key prefix, KeyRange blockingKeys, Value value) {
+        var session = deadline.session();
+        var waiter = new WaiterKey(session, deadline.retry(session.waiterLeases()::grant), prefix, blockingKeys, value);
         try {
-            return create(deadline, deadline.retry(leases::acquire), prefix, value);
-        } catch (RefusedException e) {
-            if (!e.is(Refusal.LEASE_NOT_FOUND)) {
-                throw e;
-            }
-            // Another client has revoked a pooled lease.
-            return create(deadline, deadline.retry(leases::grant), prefix, value);
+            waiter.write(deadline);
+        } catch (RuntimeException e) {
+            waiter.leaveAsync(); // the key may have been created anyway, and would block all later waiters
+            throw e;
         }
+        return waiter;
     }
 
-    private static WaiterKey create(SessionDeadline deadline, KeepAlive lease, Key prefix, Value value) {
-        var session = deadline.session();
-        var key = prefix.plus(Long.toHexString(lease.leaseId()));
-        var put = Op.put(key, value, PutOption.DEFAULTS.withLease(lease.leaseId()));
-        var txn = Txn.when(Compare.missing(key)).then(put).otherwise(Op.get(key));
-        var inDoubt = new AtomicBoolean();
-        try {
-            var response = deadline.retry(timeout -> {
-                try {
-                    return session.client().kv().within(timeout).commit(txn);
-                } catch (EtcdException e) {
-                    inDoubt.compareAndSet(false, e.fate() == EtcdException.Fate.UNKNOWN);
-                    throw e;
-                }
-            });
-            long createRevision = response.succeeded()
-                    ? response.header().revision()
-                    : response.get(0).first().orElseThrow().createRevision();
-            return new WaiterKey(session, lease, key, createRevision, inDoubt.get());
-        } catch (RuntimeException e) {
-            // The key may have been created anyway, and would block all later waiters.
-            var unused = session.waiterLeases().revokeAsync(lease);
-            throw e;
+    /// Creates a key that has the same prefix as its predecessors.
+    static WaiterKey create(SessionDeadline deadline, Key prefix, Value value) {
+        return create(deadline, prefix, KeyRange.prefix(prefix), value);
+    }
+
+    /// Creates or claims the key, and acquires the lock if the key is first. The comparison keeps an abandoned attempt
+    /// from overwriting a later value. If such an attempt was applied first, the key has to be claimed again.
+    ///
+    /// @throws ClientException if this key was lost
+    private void write(SessionDeadline deadline) {
+        var txn = Txn.when(Compare.modRevision(key).equalTo(state.modRevision()))
+                .then(put, Op.get(key), Op.get(blockingKeys, GetOption.firstBy(SortTarget.CREATE_REVISION)))
+                .otherwise(Op.get(key));
+        long resumptions = session.waiterLeases().resumptions();
+        var response = deadline.retry(timeout -> kv(timeout).commit(txn));
+        state = response.get(response.succeeded() ? 1 : 0)
+                .first()
+                .filter(kv -> isAlive() && (createRevision() == 0 || createRevision() == kv.createRevision()))
+                .orElseThrow(() -> new ClientException(ClientException.Reason.LOCK_LOST));
+        if (response.succeeded()
+                && response.get(2).kvs().stream().noneMatch(kv -> kv.createRevision() < createRevision())) {
+            hasAcquired = true;
+            session.waiterLeases().onAcquired(this, resumptions);
         }
     }
 
@@ -108,7 +117,12 @@ final class WaiterKey {
     }
 
     long createRevision() {
-        return createRevision;
+        return state.createRevision();
+    }
+
+    /// Returns the revision of the creation or the claim.
+    long modRevision() {
+        return state.modRevision();
     }
 
     long leaseId() {
@@ -124,34 +138,39 @@ final class WaiterKey {
         return session.isOwnLeaseAlive() && lease.isAlive();
     }
 
-    /// Returns a condition that holds while this key exists with its original create revision.
-    Compare existsCondition() {
-        return Compare.createRevision(key).equalTo(createRevision);
+    /// Returns a condition that holds while the store has the key with the write that acquired the lock. It compares
+    /// the version after a claim, because proclamations change the key further.
+    Compare guard() {
+        return state.version() == 1
+                ? Compare.createRevision(key).equalTo(createRevision())
+                : Compare.version(key).greaterThan(state.version() - 1);
     }
 
-    /// Returns whether no key in the given range has a lower create revision.
+    /// Returns whether a state of the key includes the write that acquired the lock.
+    boolean isHeldIn(KeyValue current) {
+        return current.createRevision() == createRevision() && current.version() >= state.version();
+    }
+
+    /// Acquires the lock unless the key has a predecessor, and returns whether it did.
     ///
     /// @throws ClientException if this key was lost
-    boolean isFirstInQueue(KeyRange blockingKeys, SessionDeadline deadline) {
-        if (findPredecessor(blockingKeys, deadline).isPresent()) {
-            return false;
-        }
-        requireOwnKey(deadline);
-        return true;
+    boolean tryAcquire(SessionDeadline deadline) {
+        return acquireOrFindPredecessor(deadline).isEmpty();
     }
 
-    /// Verifies that this key still exists after the check for predecessors. If it was deleted, other waiters may
-    /// have had their turn since.
-    private void requireOwnKey(SessionDeadline deadline) {
-        var response = deadline.retry(timeout -> kv(timeout).get(key));
-        if (response.first().filter(kv -> kv.createRevision() == createRevision).isEmpty() || !isAlive()) {
-            throw new ClientException(ClientException.Reason.LOCK_LOST);
+    private Optional<Predecessor> acquireOrFindPredecessor(SessionDeadline deadline) {
+        while (!hasAcquired) {
+            var predecessor = findPredecessor(deadline);
+            if (predecessor.isPresent()) {
+                return predecessor;
+            }
+            write(deadline);
         }
-        session.waiterLeases().heldKeys.put(leaseId(), this);
+        return Optional.empty();
     }
 
-    private Optional<Predecessor> findPredecessor(KeyRange blockingKeys, SessionDeadline deadline) {
-        var option = GetOption.lastBy(SortTarget.CREATE_REVISION).withCreateRevisions(0, createRevision - 1);
+    private Optional<Predecessor> findPredecessor(SessionDeadline deadline) {
+        var option = GetOption.lastBy(SortTarget.CREATE_REVISION).withCreateRevisions(0, createRevision() - 1);
         var response = deadline.retry(timeout -> kv(timeout).get(blockingKeys, option));
         return response.first()
                 .map(kv -> new Predecessor(kv.key(), response.header().revision()));
@@ -159,15 +178,14 @@ final class WaiterKey {
 
     private record Predecessor(Key key, long readRevision) {}
 
-    /// Blocks until no key in the given range has a lower create revision. Leaves the queue on any failure.
-    void awaitFirstInQueue(KeyRange blockingKeys, SessionDeadline deadline) {
+    /// Blocks until the lock is acquired. Leaves the queue on any failure.
+    void acquire(SessionDeadline deadline) {
         try {
-            for (var ahead = findPredecessor(blockingKeys, deadline);
+            for (var ahead = acquireOrFindPredecessor(deadline);
                     ahead.isPresent();
-                    ahead = findPredecessor(blockingKeys, deadline)) {
-                awaitDeletion(ahead.get(), blockingKeys, deadline);
+                    ahead = acquireOrFindPredecessor(deadline)) {
+                awaitDeletion(ahead.get(), deadline);
             }
-            requireOwnKey(deadline);
         } catch (RuntimeException e) {
             leaveAsync();
             throw e;
@@ -176,7 +194,7 @@ final class WaiterKey {
 
     /// Blocks until the predecessor is deleted, or may have been. It keeps one watch for the whole wait, because
     /// creating a watch is slow when there are thousands of waiters.
-    private void awaitDeletion(Predecessor predecessor, KeyRange blockingKeys, SessionDeadline deadline) {
+    private void awaitDeletion(Predecessor predecessor, SessionDeadline deadline) {
         var option = WatchOption.DEFAULTS
                 .withStartRevision(predecessor.readRevision() + 1)
                 .withOnly(WatchOption.Events.DELETES)
@@ -185,7 +203,7 @@ final class WaiterKey {
             long lastCheckNanos = System.nanoTime();
             while (events.poll(deadline.remaining(SESSION_CHECK_NANOS)).isEmpty()) {
                 if (System.nanoTime() - lastCheckNanos >= RECHECK_NANOS) {
-                    var current = findPredecessor(blockingKeys, deadline);
+                    var current = findPredecessor(deadline);
                     if (current.isEmpty() || !current.get().key().equals(predecessor.key())) {
                         return;
                     }
@@ -202,28 +220,25 @@ final class WaiterKey {
         if (!hasLeft.compareAndSet(false, true)) {
             return;
         }
-        session.waiterLeases().heldKeys.remove(leaseId());
-        if (putInDoubt) {
-            await(session.waiterLeases().revokeAsync(lease));
-            return;
-        }
-        var txn = Txn.when(existsCondition()).then(Op.delete(key));
+        session.waiterLeases().remove(lease);
         try {
-            SessionDeadline.of(session).retry(timeout -> kv(timeout).commit(txn));
+            SessionDeadline.of(session)
+                    .retry(timeout -> session.client().lease().within(timeout).revoke(leaseId()));
         } catch (RuntimeException e) {
+            if (e instanceof RefusedException refusal && refusal.is(Refusal.LEASE_NOT_FOUND)) {
+                return;
+            }
             var unused = session.waiterLeases().revokeAsync(lease);
             if (e instanceof ClientException error && error.reason() == ClientException.Reason.LOCK_LOST) {
                 return;
             }
             throw e;
         }
-        session.waiterLeases().returnToPool(lease);
     }
 
     /// Leaves the queue in the background, for callers that cannot block, such as an interrupted thread.
     void leaveAsync() {
         if (hasLeft.compareAndSet(false, true)) {
-            session.waiterLeases().heldKeys.remove(leaseId());
             var unused = session.waiterLeases().revokeAsync(lease);
         }
     }

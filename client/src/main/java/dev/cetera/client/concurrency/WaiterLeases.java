@@ -9,27 +9,23 @@ import dev.cetera.client.LeaseListener;
 import dev.cetera.client.Op;
 import dev.cetera.client.Txn;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The leases of one session's waiter keys; each [WaiterKey] has its own.
 ///
-/// These leases invalidate abandoned requests. A member that was paused may apply such a request at any time, however
-/// long ago the waiter left, unless the lease in the request is gone. A lease that an in-flight request may still name
-/// is therefore revoked; all others are reused, which costs no request. Guarded by its lock.
+/// A lease serves one acquisition, and its revocation deletes the key. Members then reject a late request that names
+/// the lease. If a restore brings the key back, nothing renews its lease, and no later acquisition has its name.
+/// Guarded by its lock.
 final class WaiterLeases {
-    /// The maximum number of leases kept for reuse.
-    private static final int MAX_IDLE = 8;
-
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration RETRY_DELAY = Duration.ofMillis(500);
 
@@ -39,12 +35,12 @@ final class WaiterLeases {
     private final Consumer<EtcdException> onLost;
 
     /// The keys of the locks and leaderships that are held, by lease ID.
-    final Map<Long, WaiterKey> heldKeys = new ConcurrentHashMap<>();
+    private final Map<Long, WaiterKey> heldKeys = new ConcurrentHashMap<>();
+
+    /// The number of calls of [#onResumed].
+    private final AtomicLong resumptions = new AtomicLong();
 
     private final ReentrantLock lock = new ReentrantLock();
-
-    @GuardedBy("lock")
-    private final ArrayDeque<KeepAlive> idle = new ArrayDeque<>();
 
     @GuardedBy("lock")
     private final Set<KeepAlive> inUse = new HashSet<>();
@@ -56,7 +52,7 @@ final class WaiterLeases {
     @GuardedBy("lock")
     private boolean closed;
 
-    /// Creates an empty pool.
+    /// Creates an instance without leases.
     ///
     /// @param onLost called when a lease is lost while a waiter key uses it
     WaiterLeases(Client client, Duration ttl, LeaseListener listener, Consumer<EtcdException> onLost) {
@@ -64,31 +60,6 @@ final class WaiterLeases {
         this.client = client;
         this.ttl = ttl;
         this.onLost = onLost;
-    }
-
-    /// Returns an idle lease, or grants a new one.
-    ///
-    /// @param timeout the timeout of the grant
-    KeepAlive acquire(Duration timeout) {
-        var idleLease = acquireIdle();
-        return idleLease != null ? idleLease : grant(timeout);
-    }
-
-    private @Nullable KeepAlive acquireIdle() {
-        lock.lock();
-        try {
-            while (!closed && !idle.isEmpty()) {
-                var lease = idle.pop();
-                if (lease.isAlive()) {
-                    inUse.add(lease);
-                    return lease;
-                }
-                lease.close();
-            }
-            return null;
-        } finally {
-            lock.unlock();
-        }
     }
 
     /// Grants a new lease and keeps it alive.
@@ -135,9 +106,30 @@ final class WaiterLeases {
         }
     }
 
-    /// Loses the session if the key that a lease holds is gone. A restore can keep the lease, the cluster ID and a
-    /// rising revision, so nothing else shows that.
-    void verifyHeldKey(long leaseId) {
+    long resumptions() {
+        return resumptions.get();
+    }
+
+    /// Records that a key holds its lock. If the client has reconnected during the request that showed this, the
+    /// response may predate a restore.
+    ///
+    /// @param resumptionsBefore [#resumptions] before that request
+    void onAcquired(WaiterKey key, long resumptionsBefore) {
+        heldKeys.put(key.leaseId(), key);
+        if (resumptions.get() != resumptionsBefore) {
+            verifyHeldKey(key.leaseId());
+        }
+    }
+
+    /// Called when the renewals of a lease have moved to a new stream.
+    void onResumed(long leaseId) {
+        resumptions.incrementAndGet();
+        verifyHeldKey(leaseId);
+    }
+
+    /// Loses the session if the key of a lease no longer holds its lock. A restore can keep the lease, the cluster ID
+    /// and a rising revision, so nothing else shows that.
+    private void verifyHeldKey(long leaseId) {
         var held = heldKeys.get(leaseId);
         if (held == null || !held.isAlive()) {
             return;
@@ -145,14 +137,11 @@ final class WaiterLeases {
         var unused = client.kv()
                 .within(REQUEST_TIMEOUT)
                 .async()
-                .commit(Txn.when(held.existsCondition()).then(Op.get(held.key())))
+                .commit(Txn.when(held.guard()).then(Op.get(held.key())))
                 .whenComplete((response, failure) -> {
                     if (failure instanceof EtcdException cause && cause.mayPass()) {
                         client.later(() -> verifyHeldKey(leaseId), RETRY_DELAY);
-                    } else if (failure == null
-                            && !response.succeeded()
-                            && held.equals(heldKeys.get(leaseId))
-                            && held.isAlive()) {
+                    } else if (failure == null && !response.succeeded() && held.isAlive()) {
                         onLost.accept(new ClientException(ClientException.Reason.LOCK_LOST));
                     }
                 });
@@ -168,21 +157,16 @@ final class WaiterLeases {
         }
     }
 
-    /// Returns a lease to the pool. It must have no attached key, and no in-flight request may name it.
-    void returnToPool(KeepAlive lease) {
-        boolean isPooled;
+    /// Stops renewing a lease. Its end no longer affects the session.
+    void remove(KeepAlive lease) {
         lock.lock();
         try {
-            isPooled = inUse.remove(lease) && !closed && idle.size() < MAX_IDLE;
-            if (isPooled) {
-                idle.push(lease);
-            }
+            inUse.remove(lease);
         } finally {
             lock.unlock();
         }
-        if (!isPooled) {
-            var unused = revokeAsync(lease);
-        }
+        lease.close();
+        heldKeys.remove(lease.leaseId());
     }
 
     /// Revokes a lease in the background, which deletes its key and invalidates late requests. The future completes
@@ -191,13 +175,11 @@ final class WaiterLeases {
         var future = new CompletableFuture<@Nullable Void>();
         lock.lock();
         try {
-            inUse.remove(lease);
-            idle.remove(lease);
             revocations = CompletableFuture.allOf(revocations, future);
         } finally {
             lock.unlock();
         }
-        lease.close();
+        remove(lease);
         revoke(lease.leaseId(), System.nanoTime() + ttl.toNanos(), future);
         return future;
     }
@@ -214,14 +196,14 @@ final class WaiterLeases {
         });
     }
 
-    /// Closes the pool and stops renewing its leases.
+    /// Stops granting and renewing leases.
     void orphan() {
         for (var lease : closeAndListLeases()) {
             lease.close();
         }
     }
 
-    /// Closes the pool and revokes its leases. The future also covers the revocations that [#revokeAsync] started
+    /// Stops granting leases, and revokes all. The future also covers the revocations that [#revokeAsync] started
     /// earlier.
     CompletableFuture<?> close() {
         for (var lease : closeAndListLeases()) {
@@ -244,9 +226,7 @@ final class WaiterLeases {
         lock.lock();
         try {
             closed = true;
-            var leases = new ArrayList<>(idle);
-            leases.addAll(inUse);
-            return leases;
+            return List.copyOf(inUse);
         } finally {
             lock.unlock();
         }

@@ -20,6 +20,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -31,6 +32,9 @@ class LateRequestTest {
 
     @RegisterExtension
     final TestScope scope = new TestScope();
+
+    /// Whether to delay the request after the next lease grant, which creates a waiter's key.
+    private final AtomicBoolean stallsAfterGrant = new AtomicBoolean();
 
     private Member startMember(Program program) throws Exception {
         var member = scope.closing(Member.create(scope.directory(), "solo"));
@@ -46,6 +50,11 @@ class LateRequestTest {
     private Client connectThrough(StallingProxy proxy) {
         return scope.closing(Client.builder()
                 .endpoints(proxy.endpoint())
+                .observer((method, _, _, _, _) -> {
+                    if (method.endsWith("/LeaseGrant") && stallsAfterGrant.getAndSet(false)) {
+                        proxy.stall();
+                    }
+                })
                 .keepAlive(Duration.ofMillis(500), Duration.ofSeconds(1))
                 .dialTimeout(TIMEOUT)
                 .waitUntilConnected()
@@ -69,16 +78,14 @@ class LateRequestTest {
         var direct = scope.closing(Client.connect(member.endpoint()));
         try (var session = Session.open(client, TIMEOUT)) {
             var mutex = new Mutex(session, "m");
-            mutex.lock().unlock(); // warm-up, so that the next request creates the lock key
-            proxy.stall();
+            stallsAfterGrant.set(true);
             mutex.lock().unlock();
             proxy.resume(TIMEOUT);
             assertThat(direct.kv().get(KeyRange.prefix("m/")).kvs()).isEmpty();
             assertThat(mutex.tryLock()).isPresent();
 
             var election = new Election("e");
-            election.campaign(session, Value.of("1")).resign();
-            proxy.stall();
+            stallsAfterGrant.set(true);
             election.campaign(session, Value.of("2")).resign();
             proxy.resume(TIMEOUT);
             assertThat(election.leader(direct)).isEmpty();

@@ -101,7 +101,8 @@ class RecipesTest extends SharedMemberFixture {
     void tryLockFailsIfItsKeyIsDeletedBeforeTheOwnerCheck() throws Exception {
         try (var session = Session.open(client, TTL)) {
             var otherLock = new CompletableFuture<Mutex.Held>();
-            // Runs between the creation of the lock key and the check for earlier owners.
+            assertThat(new Mutex(session, "m").tryLock()).isPresent();
+            // Runs between the creation of the lock key, which finds an owner, and the next check.
             var slowClient = scope.closing(Client.builder()
                     .endpoints(member.endpoint())
                     .observer((method, endpoint, outcome, latency, attempts) -> {
@@ -173,19 +174,16 @@ class RecipesTest extends SharedMemberFixture {
     }
 
     @Test
-    void idleLockLeaseIsReplacedAfterRevocation() {
+    void eachAcquisitionHasALeaseThatEndsWithIt() {
         try (var session = Session.open(client, TTL)) {
             var mutex = new Mutex(session, "m");
-            long leaseId;
-            try (var held = mutex.lock()) {
-                leaseId = client.kv().get(held.key()).first().orElseThrow().lease();
-            }
-            client.lease().revoke(leaseId);
-            try (var held = mutex.lock()) {
-                assertThat(client.kv().get(held.key()).first().orElseThrow().lease())
-                        .isNotEqualTo(leaseId);
-                assertThat(session.isAlive()).isTrue();
-            }
+            var first = mutex.lock();
+            long leaseId = client.kv().get(first.key()).first().orElseThrow().lease();
+            first.unlock();
+            assertThat(first.isAlive()).isFalse();
+            assertThat(client.lease().timeToLive(leaseId).expired()).isTrue();
+            assertThat(mutex.lock().key()).isNotEqualTo(first.key());
+            assertThat(session.isAlive()).isTrue();
         }
     }
 
