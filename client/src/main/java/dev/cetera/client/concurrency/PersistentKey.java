@@ -13,6 +13,8 @@ import dev.cetera.client.RefusedException;
 import dev.cetera.client.Txn;
 import dev.cetera.client.Value;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// A key that exists while this process runs, such as the address of a service. It has a lease of its own, and is
 /// created again after that lease was lost or the key was deleted. A value that another client writes is left alone
@@ -78,18 +80,27 @@ public final class PersistentKey implements AutoCloseable {
                 && view.get(key).filter(kv -> kv.lease() == current.leaseId()).isPresent();
     }
 
+    /// Holds no thread while it waits for a member, because a client may have thousands of keys.
     private void check() {
         if (closed || client.isClosed()) {
             return;
         }
+        var unused = CompletableFuture.allOf()
+                .thenCompose(ignored -> restoreView())
+                .thenCompose(ignored -> restoreSession())
+                .thenCompose(ignored -> restoreKey())
+                .whenComplete((ignored, failure) -> onChecked(failure == null ? null : failure.getCause()));
+    }
+
+    private void onChecked(@Nullable Throwable failure) {
         try {
-            restore();
-            isFailureLogged = false;
-        } catch (EtcdException e) {
-            if (e instanceof RefusedException refusal && refusal.is(Refusal.LEASE_NOT_FOUND)) {
+            if (failure == null) {
+                isFailureLogged = false;
+            } else if (failure instanceof RefusedException refusal && refusal.is(Refusal.LEASE_NOT_FOUND)) {
                 session.orphan();
             } else if (!isFailureLogged && !closed && !client.isClosed()) {
-                LOG.log(System.Logger.Level.WARNING, "cannot create the key " + key + " again; retrying: " + e.text());
+                var reason = failure instanceof EtcdException cause ? cause.text() : failure.toString();
+                LOG.log(System.Logger.Level.WARNING, "cannot create the key " + key + " again; retrying: " + reason);
                 isFailureLogged = true;
             }
         } finally {
@@ -97,25 +108,46 @@ public final class PersistentKey implements AutoCloseable {
         }
     }
 
-    /// An abandoned write may attach the key to an old lease. That lease ends, and the view then lacks the key.
-    private void restore() {
-        if (view.ended().isDone()) {
-            view = client.view(KeyRange.of(key));
+    /// Opening a view blocks, so it begins only when a member has served the same read.
+    private CompletableFuture<?> restoreView() {
+        if (!view.ended().isDone()) {
+            return CompletableFuture.allOf();
         }
-        if (!session.isAlive()) {
-            session.orphan(); // a revocation would delete a key that may have survived
-            session = Session.open(client, ttl);
+        return client.kv()
+                .async()
+                .get(Op.get(key))
+                .thenRunAsync(this::openView, task -> client.later(task, Duration.ZERO));
+    }
+
+    private void openView() {
+        view = client.view(KeyRange.of(key));
+        if (closed) { // close() may have missed it
+            view.close();
+        }
+    }
+
+    private CompletableFuture<?> restoreSession() {
+        if (closed || session.isAlive()) {
+            return CompletableFuture.allOf();
+        }
+        session.orphan(); // a revocation would delete a key that may have survived
+        return Session.openAsync(client, ttl).thenAccept(opened -> {
+            session = opened;
             isAttached = false;
+            if (closed) { // close() may have missed it
+                discard(opened);
+            }
+        });
+    }
+
+    /// An abandoned write may attach the key to an old lease. That lease ends, and the view then lacks the key.
+    private CompletableFuture<?> restoreKey() {
+        if (closed || (isAttached && view.size() > 0)) {
+            return CompletableFuture.allOf();
         }
         var put = Op.put(key, value, PutOption.DEFAULTS.withLease(session.leaseId()));
-        if (closed) {
-            view.close();
-            discard(session);
-        } else if (!isAttached || view.size() == 0) {
-            var txn = isAttached ? Txn.when(Compare.missing(key)) : Txn.when();
-            client.kv().within(REQUEST_TIMEOUT).commit(txn.then(put));
-            isAttached = true;
-        }
+        var txn = isAttached ? Txn.when(Compare.missing(key)) : Txn.when();
+        return client.kv().within(REQUEST_TIMEOUT).async().commit(txn.then(put)).thenRun(() -> isAttached = true);
     }
 
     /// Deletes the key. If no member is reachable, it ends with its lease.

@@ -6,6 +6,7 @@ import dev.cetera.client.Client;
 import dev.cetera.client.DeadlineException;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.KeepAlive;
+import dev.cetera.client.Lease;
 import dev.cetera.client.LeaseListener;
 import dev.cetera.client.RefusedException;
 import dev.cetera.client.transport.ReadOnlyFuture;
@@ -63,8 +64,17 @@ public final class Session implements AutoCloseable {
     ///     etcd's Go client
     public static Session open(Client client, Duration ttl) {
         var effectiveTtl = orDefault(ttl);
-        var grant = client.lease().grant(effectiveTtl);
-        return new Session(client, effectiveTtl, listener -> client.lease().keepAlive(grant, listener, Runnable::run));
+        return of(client, effectiveTtl, client.lease().grant(effectiveTtl));
+    }
+
+    /// The asynchronous form of [#open(Client, Duration)].
+    static CompletableFuture<Session> openAsync(Client client, Duration ttl) {
+        var effectiveTtl = orDefault(ttl);
+        return client.lease().async().grant(effectiveTtl).thenApply(grant -> of(client, effectiveTtl, grant));
+    }
+
+    private static Session of(Client client, Duration ttl, Lease.GrantResponse grant) {
+        return new Session(client, ttl, listener -> client.lease().keepAlive(grant, listener, Runnable::run));
     }
 
     /// Opens a session on an existing lease.
