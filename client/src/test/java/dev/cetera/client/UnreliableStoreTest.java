@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.client.concurrency.Session;
+import dev.cetera.client.leasing.Leasing;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Seeds;
 import dev.cetera.testkit.TestScope;
@@ -137,6 +138,18 @@ class UnreliableStoreTest {
         var session = Session.open(scope.closing(Client.connect(store.endpoint())), Duration.ofSeconds(9));
         store.restore(1, false, 0);
         assertThat(session.lost().get(30, TimeUnit.SECONDS)).isInstanceOf(HistoryChangedException.class);
+    }
+
+    @Test
+    void cacheReleasesAKeyThatItsOwnerAttachesToALease() throws Exception {
+        var store = scope.closing(new UnreliableStore(1));
+        var client = scope.closing(Client.connect(store.endpoint()));
+        var cache = Leasing.open(client, "leasing/").kv();
+        long lease = client.lease().grant(Duration.ofHours(1)).id();
+        cache.get("a");
+        cache.put(Key.of("a"), Value.of("leased"), PutOption.DEFAULTS.withLease(lease));
+        client.lease().revoke(lease);
+        assertThat(cache.get("a").kvs()).isEmpty();
     }
 
     @Test

@@ -120,17 +120,17 @@ final class GuardedWrite<T extends OpResponse> {
             var leasingKey = leasing.namespace().outer(key);
             var entry = ownedEntries.get(key);
             compares.add(Compare.createRevision(leasingKey).equalTo(entry == null ? 0 : entry.acquiredRevision()));
-            conflictReads.add(Op.get(KeyRange.of(leasingKey), GetOption.DEFAULTS.withKeysOnly()));
+            conflictReads.add(Op.get(leasingKey));
         }
         for (var range : writeSet.ranges()) {
             var leasingKeys = leasing.namespace().outer(range);
             compares.add(Compare.createRevision(leasingKeys).lessThan(listedRevision + 1));
-            conflictReads.add(Op.get(leasingKeys, GetOption.DEFAULTS.withKeysOnly()));
+            conflictReads.add(Op.get(leasingKeys, GetOption.DEFAULTS));
         }
         var ops = new ArrayList<Op>();
         ops.add(op);
-        readBackKeys.forEach(key -> ops.add(
-                Op.get(KeyRange.of(key), isValueKnown() ? GetOption.DEFAULTS.withKeysOnly() : GetOption.DEFAULTS)));
+        readBackKeys.forEach(key -> ops.add(Op.get(
+                KeyRange.of(key), readsBackKeysOnly() ? GetOption.DEFAULTS.withKeysOnly() : GetOption.DEFAULTS)));
         return new Txn(compares, ops, conflictReads);
     }
 
@@ -142,8 +142,11 @@ final class GuardedWrite<T extends OpResponse> {
                 : writeSet.keys().stream().filter(ownedEntries::containsKey).toList();
     }
 
-    private boolean isValueKnown() {
-        return op instanceof Op.Put put && put.option().keeps() != PutOption.Keeps.VALUE;
+    /// A read without values needs a known value and no lease, because etcd 3.7 omits the lease too.
+    private boolean readsBackKeysOnly() {
+        return op instanceof Op.Put put
+                && put.option().keeps() != PutOption.Keeps.VALUE
+                && put.option().lease() == 0;
     }
 
     private Map<Key, CacheEvaluator.State> statesAfterWrite(
@@ -164,7 +167,7 @@ final class GuardedWrite<T extends OpResponse> {
             return CacheEvaluator.State.ABSENT;
         }
         return new CacheEvaluator.State(
-                isValueKnown() && op instanceof Op.Put put ? CacheEvaluator.withValue(kv, put.value()) : kv);
+                readsBackKeysOnly() && op instanceof Op.Put put ? CacheEvaluator.withValue(kv, put.value()) : kv);
     }
 
     // Failures and conflicts

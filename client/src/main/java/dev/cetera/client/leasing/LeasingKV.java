@@ -8,7 +8,6 @@ import dev.cetera.client.CompactResponse;
 import dev.cetera.client.Compare;
 import dev.cetera.client.DeadlineException;
 import dev.cetera.client.DeleteResponse;
-import dev.cetera.client.GetOption;
 import dev.cetera.client.GetOption.Consistency;
 import dev.cetera.client.GetResponse;
 import dev.cetera.client.Key;
@@ -69,7 +68,7 @@ record LeasingKV(Leasing leasing, AsyncKV delegate, long timeoutNanos) implement
         var leasingKey = leasing.namespace().outer(key);
         var txn = Txn.when(Compare.missing(leasingKey), Compare.lease(key).equalTo(0))
                 .then(Op.get(key), session.acquireOp(key))
-                .otherwise(get, Op.get(KeyRange.of(leasingKey), GetOption.DEFAULTS.withKeysOnly()));
+                .otherwise(get, Op.get(leasingKey));
         var deadline = OperationDeadline.of(timeoutNanos);
         var result = new ChainedFuture<GetResponse>();
         result.then(
