@@ -20,12 +20,14 @@ import dev.cetera.client.WatchOption;
 import dev.cetera.client.transport.ChainedFuture;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// One write through the leasing cache, with its retries. It runs in a transaction that requires every key it may
@@ -87,7 +89,7 @@ final class GuardedWrite<T extends OpResponse> {
         var ownedEntries = session.cache().beginWrite(writeSet);
         var readBackKeys = keysToReadBack(ownedEntries);
         result.then(
-                timedKv.commit(guardedTxn(ownedEntries, readBackKeys)),
+                timedKv.commit(guardedTxn(session, ownedEntries, readBackKeys)),
                 response -> handleResponse(session, ownedEntries, readBackKeys, response),
                 failure -> handleFailure(session, ownedEntries, failure));
     }
@@ -113,7 +115,7 @@ final class GuardedWrite<T extends OpResponse> {
 
     // The transaction
 
-    private Txn guardedTxn(Map<Key, LeaseCache.Entry> ownedEntries, List<Key> readBackKeys) {
+    private Txn guardedTxn(LeasingSession session, Map<Key, LeaseCache.Entry> ownedEntries, List<Key> readBackKeys) {
         var compares = new ArrayList<Compare>();
         var conflictReads = new ArrayList<Op>();
         for (var key : writeSet.keys()) {
@@ -122,6 +124,12 @@ final class GuardedWrite<T extends OpResponse> {
             compares.add(Compare.createRevision(leasingKey).equalTo(entry == null ? 0 : entry.acquiredRevision()));
             conflictReads.add(Op.get(leasingKey));
         }
+        // A backup with the newest leasing key has the older ones too. One comparison for each would lower the number
+        // of keys that fit into a transaction.
+        writeSet.keys().stream()
+                .flatMap(key -> Stream.ofNullable(ownedEntries.get(key)))
+                .max(Comparator.comparingLong(LeaseCache.Entry::acquiredRevision))
+                .ifPresent(newest -> compares.add(session.ownsCondition(newest.key())));
         for (var range : writeSet.ranges()) {
             var leasingKeys = leasing.namespace().outer(range);
             compares.add(Compare.createRevision(leasingKeys).lessThan(listedRevision + 1));
@@ -193,7 +201,9 @@ final class GuardedWrite<T extends OpResponse> {
         }
         ownedEntries.forEach((key, entry) -> {
             var leasingKey = existingLeasingKeys.get(key);
-            if (leasingKey == null || leasingKey.createRevision() != entry.acquiredRevision()) {
+            if (leasingKey == null
+                    || leasingKey.createRevision() != entry.acquiredRevision()
+                    || leasingKey.lease() != session.leaseId()) {
                 session.cache().evict(key, entry.acquiredRevision()); // another client deleted our leasing key
             }
         });

@@ -26,8 +26,8 @@ import java.util.concurrent.atomic.AtomicReference;
 /// Every writer of a key that may be cached must use a leasing client, in Java or Go, with the same prefix. Keys
 /// attached to a lease are not cached. Range reads and reads at a revision always go to the cluster.
 ///
-/// When the lease is lost, or may be according to the local clock, the cache is cleared; caching then resumes
-/// automatically. Thread-safe.
+/// When the lease is lost, or may be according to the local clock, the cache is cleared. It is also cleared when the
+/// client has reconnected, because the cluster may have been restored. Caching resumes automatically. Thread-safe.
 public final class Leasing implements AutoCloseable {
     private static final Duration RESTART_DELAY = Duration.ofMillis(500);
 

@@ -6,10 +6,12 @@ import dev.cetera.client.DeadlineException;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.EtcdException.Fate;
 import dev.cetera.client.Header;
+import dev.cetera.client.HistoryChangedException;
 import dev.cetera.client.KeepAlive;
 import dev.cetera.client.Key;
 import dev.cetera.client.KeyRange;
 import dev.cetera.client.Lease;
+import dev.cetera.client.LeaseListener;
 import dev.cetera.client.Op;
 import dev.cetera.client.PutOption;
 import dev.cetera.client.Txn;
@@ -26,7 +28,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /// One lease, the cache of the keys it owns, and the watch on the leasing keys. When the lease or the watch ends,
-/// ownership of all keys ends. Thread-safe.
+/// ownership of all keys ends. So it does when the renewals move to a new stream: the cluster may have been restored
+/// with the lease and the leasing keys but older values, and no header need show that. Thread-safe.
 final class LeasingSession {
     static final Value REVOKE = Value.of("REVOKE");
 
@@ -37,6 +40,7 @@ final class LeasingSession {
     private final Namespace namespace;
     private final KeepAlive lease;
     private final LeaseCache cache;
+    private final InvalidationListener invalidation = new InvalidationListener();
     private final AtomicBoolean ended = new AtomicBoolean();
     private final CompletableFuture<@Nullable Void> endFuture = new CompletableFuture<>();
     private final CompletableFuture<@Nullable Void> revocationFuture = new CompletableFuture<>();
@@ -45,7 +49,7 @@ final class LeasingSession {
     private LeasingSession(Client client, Namespace namespace, LeasingOption option, Lease.GrantResponse grant) {
         this.client = client;
         this.namespace = namespace;
-        this.lease = client.lease().keepAlive(grant, cause -> {});
+        this.lease = client.lease().keepAlive(grant, invalidation, Runnable::run);
         this.cache = new LeaseCache(option.mostKeys(), lease::isAlive, System::nanoTime);
     }
 
@@ -67,6 +71,9 @@ final class LeasingSession {
                     .whenComplete((header, failure) -> {
                         if (failure != null) {
                             session.end();
+                        } else {
+                            // Only now, so that a reconnection does not fail the start.
+                            var unusedEnd = session.invalidation.reported.thenRun(session::end);
                         }
                     })
                     .thenApply(header -> session);
@@ -127,6 +134,12 @@ final class LeasingSession {
         return Op.put(namespace.outer(key), Value.EMPTY, PutOption.DEFAULTS.withLease(lease.leaseId()));
     }
 
+    /// Returns the condition that the leasing key has this session's lease. After a restore, that of another client
+    /// can have the same create revision.
+    Compare ownsCondition(Key key) {
+        return Compare.lease(namespace.outer(key)).equalTo(lease.leaseId());
+    }
+
     /// Deletes the leasing key of an evicted key. Retries until it succeeds or the session ends.
     ///
     /// @param createRevision the create revision of the leasing key
@@ -134,7 +147,7 @@ final class LeasingSession {
         var future = new CompletableFuture<@Nullable Void>();
         var leasingKey = namespace.outer(key);
         release(
-                Txn.when(Compare.createRevision(leasingKey).equalTo(createRevision))
+                Txn.when(Compare.createRevision(leasingKey).equalTo(createRevision), ownsCondition(key))
                         .then(Op.delete(leasingKey)),
                 future);
         return future;
@@ -159,6 +172,25 @@ final class LeasingSession {
                 future.complete(null);
             }
         });
+    }
+
+    /// Reports that the lease no longer proves that the cache equals the store.
+    private static final class InvalidationListener implements LeaseListener {
+        final CompletableFuture<@Nullable Void> reported = new CompletableFuture<>();
+
+        @Override
+        public void onResumed(long leaseId) {
+            reported.complete(null);
+        }
+
+        @Override
+        public void onHistoryChanged(HistoryChangedException cause) {
+            reported.complete(null);
+        }
+
+        /// The session follows [KeepAlive#lost].
+        @Override
+        public void onLost(EtcdException cause) {}
     }
 
     /// Handles revocation requests from other clients, and deletions of leasing keys.
