@@ -33,6 +33,13 @@ public final class WatchIterator implements Iterator<WatchBatch>, AutoCloseable 
         return watcher;
     }
 
+    /// Returns the first revision that the client has not received for this watch; 0 if the watch has no start
+    /// revision and has not been created. Once the iterator has thrown the cause of its end, it has returned all
+    /// earlier events.
+    public long resumeRevision() {
+        return watcher.nextRevision();
+    }
+
     private void signal() {
         lock.lock();
         try {

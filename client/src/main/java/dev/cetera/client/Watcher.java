@@ -34,8 +34,10 @@ final class Watcher implements Watching {
     private volatile boolean paused;
     private volatile @Nullable EtcdException endCause;
 
+    /// Written only on the multiplexer's serial executor.
+    private volatile long nextRevision;
+
     // Multiplexer's serial executor only
-    private long nextRevision;
     private long id = -1;
     private boolean wasDenied;
     private boolean hasBeenCreated;
@@ -91,6 +93,10 @@ final class Watcher implements Watching {
         multiplexer.remove(this);
         var cause = endCause; // a listener may close the watch before `created` has failed with this cause
         created.completeExceptionally(cause == null ? new CanceledException(EtcdException.Fate.NOT_APPLIED) : cause);
+    }
+
+    long nextRevision() {
+        return nextRevision;
     }
 
     boolean isConnected() {
@@ -217,7 +223,9 @@ final class Watcher implements Watching {
     }
 
     boolean onProgress(Header header) {
-        nextRevision = Math.max(nextRevision, header.revision() + 1);
+        if (header.revision() >= nextRevision) {
+            nextRevision = header.revision() + 1;
+        }
         return option.progress() == WatchOption.Progress.TOLD
                 && offer(new WatchBatch(header, List.of()), BATCH_OVERHEAD_BYTES, nextRevision);
     }

@@ -141,6 +141,17 @@ class UnreliableStoreTest {
     }
 
     @Test
+    void watchWithoutEventsKnowsWhereToResumeAfterARestore() throws Exception {
+        var store = scope.closing(new UnreliableStore(1));
+        store.change();
+        var batches =
+                scope.closing(Client.connect(store.endpoint())).watch().open(KeyRange.all(), WatchOption.DEFAULTS);
+        store.restore(2, true, 5);
+        assertThatThrownBy(batches::next).isInstanceOf(HistoryChangedException.class);
+        assertThat(batches.resumeRevision()).isEqualTo(3);
+    }
+
+    @Test
     void cacheReleasesAKeyThatItsOwnerAttachesToALease() throws Exception {
         var store = scope.closing(new UnreliableStore(1));
         var client = scope.closing(Client.connect(store.endpoint()));

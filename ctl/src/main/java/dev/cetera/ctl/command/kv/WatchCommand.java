@@ -6,6 +6,7 @@ import dev.cetera.client.ClosedException;
 import dev.cetera.client.CompactedException;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.HistoryChangedException;
+import dev.cetera.client.WatchIterator;
 import dev.cetera.client.WatchOption;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.CommandLine;
@@ -113,45 +114,20 @@ public final class WatchCommand {
     private static void runWatch(
             Session session, Client client, WatchArguments arguments, AtomicInteger progressRequests)
             throws CommandException, InterruptedException {
-        runWatch(
-                session, client, arguments, progressRequests, arguments.option().startRevision());
-    }
-
-    private static void runWatch(
-            Session session,
-            Client client,
-            WatchArguments arguments,
-            AtomicInteger progressRequests,
-            long startRevision)
-            throws CommandException, InterruptedException {
-        int servedRequests = progressRequests.get();
-        long nextRevision = startRevision;
-        try (var batches = client.watch()
-                .open(
-                        arguments.keys(),
-                        arguments.option().withStartRevision(startRevision).withProgress())) {
-            while (batches.hasNext()) {
-                var batch = batches.next();
-                if (!batch.isProgress()) {
-                    nextRevision = batch.events().getLast().revision() + 1;
-                    printAndExec(session, ProtoMessages.watch(batch), arguments.exec());
-                } else if (arguments.option().progress() == WatchOption.Progress.TOLD
-                        || servedRequests < progressRequests.get()) {
-                    servedRequests = Math.min(servedRequests + 1, progressRequests.get());
-                    session.println("progress notify: " + batch.header().revision());
-                    session.print(KeyPrinter.watch(ProtoMessages.watch(batch)));
+        var option = arguments.option().withProgress();
+        try {
+            while (true) {
+                int earlierRequests = progressRequests.get();
+                var batches = client.watch().open(arguments.keys(), option);
+                try (batches) {
+                    printBatches(session, batches, arguments, progressRequests, earlierRequests);
+                    return;
+                } catch (HistoryChangedException e) {
+                    // etcdctl does not notice, and goes on.
+                    session.warn(e.text());
+                    option = option.withStartRevision(Math.min(batches.resumeRevision(), e.compactRevision() + 1));
                 }
             }
-        } catch (HistoryChangedException e) {
-            // etcdctl does not notice, and goes on.
-            session.warn(e.text());
-            long firstNew = e.compactRevision() + 1;
-            runWatch(
-                    session,
-                    client,
-                    arguments,
-                    progressRequests,
-                    nextRevision == 0 ? firstNew : Math.min(nextRevision, firstNew));
         } catch (ClosedException e) {
             // The program is exiting for another reason, which is reported separately.
             return;
@@ -164,6 +140,28 @@ public final class WatchCommand {
                         .setCompactRevision(compacted.compactRevision());
             }
             session.print(KeyPrinter.watch(cancelResponse.build()));
+        }
+    }
+
+    /// @param earlierRequests the number of progress requests before the watch
+    private static void printBatches(
+            Session session,
+            WatchIterator batches,
+            WatchArguments arguments,
+            AtomicInteger progressRequests,
+            int earlierRequests)
+            throws CommandException, InterruptedException {
+        int servedRequests = earlierRequests;
+        while (batches.hasNext()) {
+            var batch = batches.next();
+            if (!batch.isProgress()) {
+                printAndExec(session, ProtoMessages.watch(batch), arguments.exec());
+            } else if (arguments.option().progress() == WatchOption.Progress.TOLD
+                    || servedRequests < progressRequests.get()) {
+                servedRequests = Math.min(servedRequests + 1, progressRequests.get());
+                session.println("progress notify: " + batch.header().revision());
+                session.print(KeyPrinter.watch(ProtoMessages.watch(batch)));
+            }
         }
     }
 
