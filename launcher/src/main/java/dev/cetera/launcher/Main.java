@@ -143,11 +143,17 @@ public final class Main {
             }
             case Outcome.Proxy proxy -> ProxyProgram.run(proxy, Logs.install(err, systemd.stderrReader()), systemd);
             case Outcome.Dev dev -> DevCluster.run(dev, out, err);
-            case Outcome.Run(var config, var notes) -> serve(config, notes, systemd);
+            case Outcome.Run(var config, var notes) -> {
+                try (var sockets = new ClientSockets(config)) {
+                    // First of all, because each refused connection lengthens a client's backoff.
+                    sockets.tryListen();
+                    yield serve(config, sockets, notes, systemd);
+                }
+            }
         };
     }
 
-    private int serve(Config config, List<Note> notes, SystemdNotifier systemd) {
+    private int serve(Config config, ClientSockets sockets, List<Note> notes, SystemdNotifier systemd) {
         // Linking the system calls overlaps with the following steps on a second core.
         Thread.ofPlatform().name("prepare").daemon().start(Disk::prepareReal);
         var logging = config.logging();
@@ -172,20 +178,18 @@ public final class Main {
         }
         logBanner(config, release);
         notes.stream().filter(note -> note.phase() == Phase.AFTER_BANNER).forEach(Main::log);
-        try (var sockets = new ClientSockets(config)) {
-            if (V2ProxyStep.isProxy(config)) {
-                CryptoSetup.forMember(config);
-                return serveProxy(config, systemd);
-            }
-            sockets.tryListen();
+        try {
             CryptoSetup.forMember(config);
+            if (V2ProxyStep.isProxy(config)) {
+                return serveProxy(config, sockets, systemd);
+            }
             // Before the signal handlers are installed, so that a signal ends the wait for other members.
             var discovered = Standalone.discover(config, sockets);
             return serve(discovered, sockets, logSetup.withReleaseLogFormat(factory, logs), logs, systemd);
         } catch (IOException e) {
             if (e instanceof ClusterFullException && V2ProxyStep.isFallback(config)) {
                 LOG.notice("discovery cluster full, falling back to proxy");
-                return serveProxy(config, systemd);
+                return serveProxy(config, sockets, systemd);
             }
             LOG.critical(describeError(e));
             return EXIT_FATAL;
@@ -219,7 +223,8 @@ public final class Main {
         return code > EXIT_BY_SIGNAL && ProcessHandle.current().pid() == 1 ? 0 : code;
     }
 
-    /// Ends the process during the rebuild of the key index, which may take minutes and continues at the next start.
+    /// Ends the process during the rebuild of the key index, which may take minutes and continues at the next
+    /// start.
     private static void abortRebuild(int signal, Logs logs) {
         SIGNAL_LOG.notice("received " + Signals.name(signal) + " signal, shutting down...");
         logs.flush();
@@ -292,7 +297,8 @@ public final class Main {
         return EXIT_FATAL;
     }
 
-    private static int serveProxy(Config config, SystemdNotifier systemd) {
+    private static int serveProxy(Config config, ClientSockets sockets, SystemdNotifier systemd) {
+        sockets.close(); // the proxy opens its own
         return ProxyProgram.run((eventLoops, _) -> V2ProxyStep.start(config, eventLoops)::close, systemd);
     }
 
