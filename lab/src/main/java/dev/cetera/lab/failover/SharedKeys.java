@@ -52,11 +52,18 @@ final class SharedKeys implements AutoCloseable {
     }
 
     void block(String lock) {
-        kv.put(lock + BLOCKER, "");
+        commitEventually(Op.put(lock + BLOCKER, ""));
     }
 
     void unblock(String lock) {
-        kv.delete(lock + BLOCKER);
+        commitEventually(Op.delete(lock + BLOCKER));
+    }
+
+    private void commitEventually(Op operation) {
+        Await.await(
+                "the quorum commits",
+                Cluster.WAIT_TIMEOUT,
+                () -> kv.commit(Txn.when().then(operation)).succeeded());
     }
 
     void writeBusyKey() {
