@@ -79,18 +79,18 @@ final class FlagReader {
         if (!flags.remainingArgs().isEmpty()) {
             throw conflict("'" + flags.remainingArgs().getFirst() + "' is not a valid flag");
         }
-        if (flags.get(MemberSetting.VERSION)) {
-            throw new VersionRequested(requestedRelease(environment));
-        }
         var file = flags.get(MemberSetting.CONFIG_FILE);
         if (file.isEmpty() && isInvokedAsEtcd(environment)) {
             file = environment.getOrDefault(
                     flags.spec(MemberSetting.CONFIG_FILE.name()).environmentVariable(), "");
         }
+        if (flags.get(MemberSetting.VERSION)) {
+            throw new VersionRequested(versionToPrint(file, environment));
+        }
         if (file.isEmpty()) {
             readEnvironment(environment);
         } else {
-            readFile(file);
+            readFileAndRelease(file, environment);
         }
         if (isInvokedAsEtcd(environment) && !flags.isSet(MemberSetting.INITIAL_CLUSTER_RELEASE)) {
             flags.putDefault(MemberSetting.INITIAL_CLUSTER_RELEASE.name(), "latest");
@@ -101,18 +101,31 @@ final class FlagReader {
         return flags;
     }
 
-    /// Returns the release set by the argument or its environment variable. An invalid variable is ignored, because
-    /// `--version` must succeed in any environment.
+    /// Returns the release in the flags or else in its variable; empty if there is none.
     private String requestedRelease(Map<String, String> environment) {
         var spec = flags.spec(MemberSetting.INITIAL_CLUSTER_RELEASE.name());
-        var name = flags.isSet(spec.name())
+        return flags.isSet(spec.name())
                 ? flags.text(spec.name())
                 : environment.getOrDefault(spec.environmentVariable(), "");
+    }
+
+    /// Returns the release that a new cluster would have.
+    private String versionToPrint(String file, Map<String, String> environment) {
+        var name = requestedRelease(environment);
+        try {
+            if (!file.isEmpty() && isInvokedAsEtcd(environment)) {
+                readFileAndRelease(file, environment);
+                name = requestedRelease(environment);
+            }
+        } catch (ConflictException | FatalConfigException _) {
+            // --version must succeed in any environment.
+        }
         var defaultRelease = isInvokedAsEtcd(environment) ? Releases.NEWEST : Releases.DEFAULT;
         return Objects.requireNonNullElse(Releases.byName(name), defaultRelease).text();
     }
 
-    /// Returns whether a package's launcher was invoked as `etcd`, in which case the default release is etcd's newest.
+    /// Returns whether a package's launcher was invoked as `etcd`, in which case the default release is etcd's
+    /// newest.
     private static boolean isInvokedAsEtcd(Map<String, String> environment) {
         return "etcd".equals(environment.get(Product.PROGRAM_VARIABLE));
     }
@@ -127,6 +140,30 @@ final class FlagReader {
     }
 
     // Configuration file
+
+    /// Under the name `etcd`, a requested release applies unless the file has one, because installers write the
+    /// file.
+    private void readFileAndRelease(String path, Map<String, String> environment)
+            throws ConflictException, FatalConfigException {
+        var key = MemberSetting.INITIAL_CLUSTER_RELEASE.name();
+        var requested = requestedRelease(environment);
+        readFile(path);
+        if (requested.isEmpty() || flags.isSet(key)) {
+            return;
+        }
+        if (!isInvokedAsEtcd(environment)) {
+            addNote(
+                    Level.WARNING,
+                    key + " " + GoStrconv.quote(requested) + " is ignored beside --config-file; set it in " + path);
+            return;
+        }
+        try {
+            flags.set(key, requested);
+        } catch (BadLiteral e) {
+            throw new FatalConfigException(
+                    "invalid value " + GoStrconv.quote(requested) + " for " + key + ": " + message(e));
+        }
+    }
 
     /// Reads the configuration file, discarding all other arguments.
     private void readFile(String path) throws ConflictException, FatalConfigException {

@@ -321,7 +321,17 @@ final class CommandLineTest {
                 .isEqualTo("3.5");
         assertThat(initialRelease(Map.of("CETERA_PROGRAM", "cetera"))).isEqualTo("3.3");
 
+        var withRelease = Map.of("CETERA_PROGRAM", "etcd", "ETCD_INITIAL_CLUSTER_RELEASE", "3.5");
+        assertThat(initialRelease(withRelease, "--config-file", file)).isEqualTo("3.5");
+        assertThat(version(withRelease, "--version", "--config-file=missing")).startsWith("etcd Version: 3.5.");
+        var asCetera = (Outcome.Run)
+                CommandLine.read(List.of("--config-file", file), Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.5"));
+        assertThat(asCetera.config().settings().text("initial-cluster-release")).isEqualTo("3.3");
+        assertThat(asCetera.notes()).anyMatch(note -> note.text().contains("is ignored beside --config-file"));
+
         Files.writeString(Path.of(file), "initial-cluster-release: '3.6'\n");
+        assertThat(initialRelease(withRelease, "--config-file", file)).isEqualTo("3.6");
+        assertThat(version(withRelease, "--version", "--config-file", file)).startsWith("etcd Version: 3.6.");
         assertThat(initialRelease(Map.of("CETERA_PROGRAM", "etcd", "ETCD_CONFIG_FILE", file)))
                 .isEqualTo("3.6");
         assertThat(initialRelease(Map.of("ETCD_CONFIG_FILE", file))).isEqualTo("3.3");
