@@ -69,7 +69,7 @@ public final class StartRelease {
                         stored.version(), recorded.equals(Releases.DEFAULT) ? inferFromBackend(stored) : recorded);
             }
         } catch (IOException | RuntimeException e) {
-            return Releases.DEFAULT;
+            return config.initialRelease();
         }
     }
 
