@@ -197,3 +197,17 @@ build_archive() {
   reproducible_tar -C "$work" "$name" | gzip -n >"$results/$name.tar.gz"
   cp "$tree/sbom.cdx.json" "$results/$name.cdx.json"
 }
+
+# Builds for each release an archive with the name and layout of etcd's, out of which installers copy single files.
+build_installer_archives() {
+  local etcd_release patch directory program
+  for etcd_release in 3.3 3.4 3.5 3.6 3.7; do
+    patch=$(run_packaged etcd --version --initial-cluster-release=$etcd_release | sed -n 's/^etcd Version: //p')
+    directory=etcd-v$patch-linux-$arch
+    mkdir "$work/$directory"
+    for program in etcd etcdctl etcdutl; do
+      sed "s/@PROGRAM@/$program/g; s/@RELEASE@/$etcd_release/g" "$root/packaging/forwarder" >"$work/$directory/$program"
+    done
+    reproducible_tar --mode=755 -C "$work" "$directory" | gzip -n >"$results/$directory.tar.gz"
+  done
+}

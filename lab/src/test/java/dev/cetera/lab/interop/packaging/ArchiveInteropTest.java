@@ -103,7 +103,7 @@ class ArchiveInteropTest {
         sandbox.awaitHealthy(member, "http://127.0.0.1:2379/readyz");
         var process = Path.of("/proc/" + member.server().pid());
         assertThat(Files.readString(process.resolve("comm"))).isEqualTo("etcd\n");
-        assertThat(Files.readString(process.resolve("cmdline"))).startsWith("etcd\0");
+        assertThat(Files.readString(process.resolve("cmdline"))).startsWith(HOME + "/bin/etcd\0");
         assertThat(asNobody("etcdctl put key value; etcdctl snapshot save backup.db; etcdctl endpoint status -w table"))
                 .contains(newest, "STORAGE VERSION");
         member.terminate();
