@@ -52,6 +52,7 @@ install_missing() {
       chromedriver) packages+=(chromium-driver) ;;
       dpkg-shlibdeps) packages+=(dpkg-dev) ;;
       ip) packages+=(iproute2) ;;
+      rpmbuild) packages+=(rpm) ;;
       systemd-analyze) packages+=(systemd) ;;
       *) packages+=("$program") ;;
     esac

@@ -10,29 +10,37 @@ runtime_dependencies() (
     "$tree"/runtime/{bin/java,lib/*.so,lib/server/*.so} 2>errors | sed 's/^shlibs:Depends=//' || die "$(cat errors)"
 )
 
-build_deb() {
-  local deb=$work/deb files=$root/packaging/debian program depends
-  local doc=$deb/usr/share/doc/cetera deb_version=${version/-/\~}
-  local maintainer="${DEBFULLNAME:-Cetera project} <${DEBEMAIL:-packages@cetera.invalid}>"
-  mkdir -p "$deb"/{DEBIAN,usr/bin,usr/lib/cetera,usr/share/man/man1} "$doc"
-  cp -R "$tree"/{bin,lib,runtime} "$deb/usr/lib/cetera"
-  chmod a-x "$deb"/usr/lib/cetera/runtime/lib/{,server/}*.so
-  sed -i '1c#!/bin/bash' "$deb"/usr/lib/cetera/bin/*
+# Fills $1 with the files that the RPM has too. $2 and $3: the directories of systemd units and of zsh completions.
+add_host_files() {
+  local target=$1 doc=$1/usr/share/doc/cetera files=$root/packaging/debian program
+  mkdir -p "$target"/{usr/bin,usr/lib/cetera,usr/share/man/man1} "$doc"
+  cp -R "$tree"/{bin,lib,runtime} "$target/usr/lib/cetera"
+  sed -i '1c#!/bin/bash' "$target"/usr/lib/cetera/bin/*
   # The names of etcd stay out of /usr/bin, which leaves them to etcd-server and etcd-client.
   for program in cetera ceteractl; do
-    ln -s "../lib/cetera/bin/$program" "$deb/usr/bin/$program"
-    gzip -9n <"$tree/share/man/man1/$program.1" >"$deb/usr/share/man/man1/$program.1.gz"
+    ln -s "../lib/cetera/bin/$program" "$target/usr/bin/$program"
+    gzip -9n <"$tree/share/man/man1/$program.1" >"$target/usr/share/man/man1/$program.1.gz"
   done
-  install -D -m 644 -t "$deb/usr/share/bash-completion/completions" "$tree/share/bash-completion/completions/ceteractl"
-  install -D -m 644 -t "$deb/usr/share/zsh/vendor-completions" "$tree/share/zsh/site-functions/_ceteractl"
-  install -D -m 644 -t "$deb/usr/share/fish/vendor_completions.d" "$tree/share/fish/vendor_completions.d/ceteractl.fish"
-  install -D -m 644 -t "$deb/lib/systemd/system" "$files"/cetera{,-backup}.service
-  install -D -m 644 -t "$deb/usr/share/cetera" "$files/replace-etcd.conf" "$tree/cetera.conf.yml" "$tree/sbom.cdx.json"
-  cp -R "$tree/share/monitoring" "$deb/usr/share/cetera"
-  install -D -m 644 "$files/default" "$deb/etc/default/cetera"
-  install -D -m 644 "$files/backup-default" "$deb/etc/default/cetera-backup"
+  install -D -m 644 -t "$target/usr/share/bash-completion/completions" "$tree/share/bash-completion/completions/ceteractl"
+  install -D -m 644 -t "$target/$3" "$tree/share/zsh/site-functions/_ceteractl"
+  install -D -m 644 -t "$target/usr/share/fish/vendor_completions.d" "$tree/share/fish/vendor_completions.d/ceteractl.fish"
+  install -D -m 644 -t "$target/$2" "$files"/cetera{,-backup}.service
+  install -D -m 644 -t "$target/usr/share/cetera" "$files/replace-etcd.conf" "$tree/cetera.conf.yml" "$tree/sbom.cdx.json"
+  cp -R "$tree/share/monitoring" "$target/usr/share/cetera"
+  install -D -m 644 "$files/default" "$target/etc/default/cetera"
+  install -D -m 644 "$files/backup-default" "$target/etc/default/cetera-backup"
+  cp -R "$tree"/{NOTICE,licenses} "$tree"/share/doc/cetera/* "$doc"
+}
+
+build_deb() {
+  local deb=$work/deb files=$root/packaging/debian depends
+  local doc=$deb/usr/share/doc/cetera deb_version=${version/-/\~}
+  local maintainer="${DEBFULLNAME:-Cetera project} <${DEBEMAIL:-packages@cetera.invalid}>"
+  add_host_files "$deb" lib/systemd/system usr/share/zsh/vendor-completions
+  mkdir "$deb/DEBIAN"
+  cp "$files/copyright" "$doc"
+  chmod a-x "$deb"/usr/lib/cetera/runtime/lib/{,server/}*.so
   install -D -m 644 "$files/lintian-overrides" "$deb/usr/share/lintian/overrides/cetera"
-  cp -R "$files/copyright" "$tree"/{NOTICE,licenses} "$tree"/share/doc/cetera/* "$doc"
   printf 'cetera (%s) unstable; urgency=medium\n\n  * Cetera %s.\n\n -- %s  %s\n' "$deb_version" "$version" "$maintainer" \
     "$(date --rfc-email --date="@$SOURCE_DATE_EPOCH")" | gzip -9n >"$doc/changelog.gz"
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("interop")
 @Tag("release")
 class DebianInteropTest {
-    private static final String START_UNIT = """
+    static final String START_UNIT = """
             shopt -s nullglob
             unit=$(sed "s/%H/host/; s/%p/$1/" "/lib/systemd/system/$1.service" "/etc/systemd/system/$1.service.d"/*.conf)
             values() { sed -n "s/^$1=//p" <<<"$unit"; }

@@ -32,6 +32,7 @@ final class Packages {
                             "--output",
                             output.toString(),
                             "deb",
+                            "rpm",
                             "image",
                             "chart"));
         }

@@ -1,0 +1,15 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2154 # bin/package sources this file and sets the variables
+# Builds the RPM from the files of the Debian package.
+
+build_rpm() {
+  local files=$work/rpm/files
+  add_host_files "$files" usr/lib/systemd/system usr/share/zsh/site-functions
+  cp "$tree/LICENSE" "$files/usr/share/doc/cetera"
+  # rpmbuild reads the dependencies of executable files.
+  chmod a+x "$files"/usr/lib/cetera/runtime/lib/{,server/}*.so
+  normalize "$files"
+  quietly rpmbuild -bb --define "_topdir $work/rpm" --define "_dbpath $work/rpm/database" --define "cetera_files $files" \
+    --define "cetera_version ${version/-/\~}" "$root/packaging/cetera.spec"
+  mv "$work"/rpm/RPMS/*/*.rpm "$results"
+}
