@@ -9,8 +9,10 @@ import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.node.Availability.Attempt;
 import dev.cetera.node.Availability.State;
+import dev.cetera.node.Node;
 import dev.cetera.rpc.MethodTraits.Trait;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.util.Objects;
@@ -18,6 +20,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Decides which calls a member that cannot serve refuses, so that their clients try another member. Stateless.
+///
+/// Calls are refused in these places:
+///
+/// - `MetricsInterceptor`: calls that require a leader, so that their refusals are counted
+/// - `AuthInterceptor`: calls whose token this member cannot check yet
+/// - `UnaryHandler`: unary calls
+/// - `RedirectionInterceptor`: locks and elections
+/// - `HealthService`: health checks
+/// - `KeepAliveStream`: lease renewals
+/// - `WatchCall`: watches
 public final class Redirection {
     public static final Status STATUS = Status.UNAVAILABLE.withDescription(Refusal.REDIRECTED);
 
@@ -31,6 +43,28 @@ public final class Redirection {
     public static boolean isGoClient(Metadata headers) {
         var userAgent = headers.get(MetadataKeys.USER_AGENT);
         return userAgent != null && userAgent.contains("grpc-go/") && headers.containsKey(MetadataKeys.CLIENT_VERSION);
+    }
+
+    /// Returns whether the client requires the member to have a leader.
+    public static boolean requiresLeader(Metadata headers) {
+        return "true".equals(headers.get(MetadataKeys.HAS_LEADER));
+    }
+
+    /// Returns the status of a call that requires a leader while there is none.
+    public static Status statusWithoutLeader(Node node, MethodType type, ServerCall<?, ?> call, Metadata headers) {
+        var availability = node.availability();
+        if (type != MethodType.UNARY || !isGoClient(headers) || !availability.isRedirecting()) {
+            return Refusal.NO_LEADER.status();
+        }
+        // A client with credentials logs in before it resumes a redirected watch, which a missing leader would end.
+        if (!node.isAuthEnabled()
+                && "Authenticate".equals(call.getMethodDescriptor().getBareMethodName())) {
+            return Refusal.AUTH_NOT_ENABLED.status();
+        }
+        // etcd's client does not repeat a write after the error for a missing leader.
+        return availability.redirectsWithoutLeader(attempt(call, headers, ByteString.EMPTY))
+                ? STATUS
+                : Refusal.NO_LEADER.status();
     }
 
     /// Returns whether a request would have to wait in this state, and any member can serve it.

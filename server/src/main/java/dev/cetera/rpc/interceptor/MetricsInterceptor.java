@@ -1,7 +1,5 @@
 package dev.cetera.rpc.interceptor;
 
-import com.google.protobuf.ByteString;
-import dev.cetera.api.Refusal;
 import dev.cetera.metrics.Counter;
 import dev.cetera.metrics.GrpcMetrics;
 import dev.cetera.metrics.WatchSendMetrics;
@@ -86,11 +84,6 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
                 inFlight));
     }
 
-    /// Returns whether the client requires the member to have a leader.
-    public static boolean requiresLeader(Metadata headers) {
-        return "true".equals(headers.get(MetadataKeys.HAS_LEADER));
-    }
-
     /// Returns the counter for messages that are sent on a call's stream without going through the call.
     public static Counter sentCounter(ServerCall<?, ?> call) {
         var counter = call.getAttributes().get(SENT);
@@ -107,27 +100,11 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         counters.started.increment();
         metrics.recordRequest(type, headers.get(MetadataKeys.CLIENT_VERSION));
         var countingCall = new CountingCall<>(call, node, metrics, counters, type == MethodType.UNARY, inFlight);
-        if (type != MethodType.BIDI_STREAMING && !node.hasLeader() && requiresLeader(headers)) {
-            countingCall.close(statusWithoutLeader(call, headers), new Metadata());
+        if (type != MethodType.BIDI_STREAMING && !node.hasLeader() && Redirection.requiresLeader(headers)) {
+            countingCall.close(Redirection.statusWithoutLeader(node, type, call, headers), new Metadata());
             return new ServerCall.Listener<>() {};
         }
         return new CountingListener<>(next.startCall(countingCall, headers), countingCall);
-    }
-
-    private Status statusWithoutLeader(ServerCall<Q, A> call, Metadata headers) {
-        var availability = node.availability();
-        if (type != MethodType.UNARY || !Redirection.isGoClient(headers) || !availability.isRedirecting()) {
-            return Refusal.NO_LEADER.status();
-        }
-        // A client with credentials logs in before it resumes a redirected watch, which a missing leader would end.
-        if (!node.isAuthEnabled()
-                && "Authenticate".equals(call.getMethodDescriptor().getBareMethodName())) {
-            return Refusal.AUTH_NOT_ENABLED.status();
-        }
-        // etcd's client does not repeat a write after the error for a missing leader.
-        return availability.redirectsWithoutLeader(Redirection.attempt(call, headers, ByteString.EMPTY))
-                ? Redirection.STATUS
-                : Refusal.NO_LEADER.status();
     }
 
     private static final class CountingCall<Q, A> extends SimpleForwardingServerCall<Q, A> {

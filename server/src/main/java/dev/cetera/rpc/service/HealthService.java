@@ -9,7 +9,6 @@ import dev.cetera.node.Node;
 import dev.cetera.rpc.MetadataKeys;
 import dev.cetera.rpc.Redirection;
 import dev.cetera.rpc.RequestParser;
-import dev.cetera.rpc.interceptor.MetricsInterceptor;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
@@ -168,7 +167,7 @@ final class HealthService {
 
     /// Cetera's client finds the members to avoid with a check that requires a leader.
     private @Nullable Status refusalOfClientProbe(Metadata headers) {
-        if (node.divergence() != null && MetricsInterceptor.requiresLeader(headers)) {
+        if (node.divergence() != null && Redirection.requiresLeader(headers)) {
             return Refusal.DIVERGED.status();
         }
         return node.availability().isRedirecting() && headers.containsKey(MetadataKeys.FAILOVER)

@@ -15,7 +15,6 @@ import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.ResponseHeaders;
 import dev.cetera.rpc.interceptor.CallCredential;
 import dev.cetera.rpc.interceptor.CallerContext;
-import dev.cetera.rpc.interceptor.MetricsInterceptor;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -56,12 +55,12 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         var caller = CallerContext.of(call);
         var simpleToken = caller instanceof Caller.User ? CallCredential.tokenOf(metadata) : null;
         var stream = new Stream(call, node.asCaller(caller), simpleToken);
-        if (MetricsInterceptor.requiresLeader(metadata)) {
+        if (Redirection.requiresLeader(metadata)) {
             node.addNoLeaderListener(stream.noLeaderListener);
         }
         if (Redirection.isRetried(metadata)) {
             node.availability().addListener(stream.availabilityListener);
-        } else if (MetricsInterceptor.requiresLeader(metadata)
+        } else if (Redirection.requiresLeader(metadata)
                 && !node.hasLeader()
                 && node.availability().isRedirecting()) {
             // At once, as in etcd: jetcd has time for only a few attempts at its endpoints before a lease expires.

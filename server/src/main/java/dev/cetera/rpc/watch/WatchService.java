@@ -2,11 +2,11 @@ package dev.cetera.rpc.watch;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
+import dev.cetera.rpc.Redirection;
 import dev.cetera.rpc.RequestParser;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.ServiceBuilder;
-import dev.cetera.rpc.interceptor.MetricsInterceptor;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -43,7 +43,7 @@ public final class WatchService {
             call.close(Refusal.STOPPED.status(), new Metadata());
             return new ServerCall.Listener<>() {};
         }
-        var leader = MetricsInterceptor.requiresLeader(metadata)
+        var leader = Redirection.requiresLeader(metadata)
                 ? WatchCall.LeaderRequirement.REQUIRED
                 : WatchCall.LeaderRequirement.NOT_REQUIRED;
         var watch = new WatchCall(call, limits, dispatcher, leader, WatchCall.Resumption.of(metadata), interceptor);
