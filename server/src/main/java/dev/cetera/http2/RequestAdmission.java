@@ -19,7 +19,6 @@ import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Headers;
-import io.netty.util.AsciiString;
 import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
 import java.util.ArrayList;
@@ -317,10 +316,9 @@ final class RequestAdmission {
         Call(int stream, Http2Headers headers) {
             var path = headers.path();
             this.stream = stream;
-            this.isBackup = AsciiString.contentEquals(path, "/etcdserverpb.Maintenance/Snapshot");
-            this.kind = path == null || path.isEmpty()
-                    ? CallKind.SHORT
-                    : MethodTraits.kindOf(path.toString().substring(1));
+            var method = path == null || path.isEmpty() ? "" : path.toString().substring(1);
+            this.kind = MethodTraits.kindOf(method);
+            this.isBackup = MethodTraits.hasTrait(method, MethodTraits.Trait.BACKUP);
             long bytes = kind == CallKind.SHORT ? ClientMemory.CALL_BYTES : ClientMemory.STREAM_BYTES;
             for (var header : headers) {
                 bytes += ClientMemory.HEADER_BYTES

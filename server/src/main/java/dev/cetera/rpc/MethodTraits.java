@@ -11,6 +11,7 @@ import static dev.cetera.rpc.AuthPolicy.WHEN_ENABLED;
 import static dev.cetera.rpc.CallKind.LONG_LIVED;
 import static dev.cetera.rpc.CallKind.SHORT;
 import static dev.cetera.rpc.CallKind.STREAMING;
+import static dev.cetera.rpc.MethodTraits.Trait.BACKUP;
 import static dev.cetera.rpc.MethodTraits.Trait.CHUNKED;
 import static dev.cetera.rpc.MethodTraits.Trait.DIRECT;
 import static dev.cetera.rpc.MethodTraits.Trait.KEEP_ALIVE_FAILURES;
@@ -47,6 +48,8 @@ public record MethodTraits(AuthPolicy auth, CallKind kind, Set<Trait> traits) {
         CHUNKED,
         /// Unary and frequent, and therefore served from its HTTP/2 frames without grpc-java.
         DIRECT,
+        /// Downloads the store, and is the last to end when its client stalls.
+        BACKUP,
         /// Has a duration histogram at every level of detail, for etcd's alert on slow requests. Methods that wait by
         /// design, such as Lock, Compact and Authenticate, would make that alert fire.
         TIMED,
@@ -98,7 +101,7 @@ public record MethodTraits(AuthPolicy auth, CallKind kind, Set<Trait> traits) {
             row("etcdserverpb.Maintenance/Defragment", RAW, SHORT),
             row("etcdserverpb.Maintenance/Hash", RAW, SHORT),
             row("etcdserverpb.Maintenance/HashKV", RAW, SHORT, WHEN_DIVERGED),
-            row("etcdserverpb.Maintenance/Snapshot", RAW, LONG_LIVED, ON_LEARNER),
+            row("etcdserverpb.Maintenance/Snapshot", RAW, LONG_LIVED, ON_LEARNER, BACKUP),
             row("etcdserverpb.Maintenance/MoveLeader", WHEN_ENABLED, SHORT),
             row("etcdserverpb.Maintenance/Downgrade", WHEN_ENABLED, SHORT, REDIRECTED),
             row("etcdserverpb.Auth/AuthEnable", ALWAYS, SHORT, REDIRECTED),
@@ -151,6 +154,12 @@ public record MethodTraits(AuthPolicy auth, CallKind kind, Set<Trait> traits) {
     public static CallKind kindOf(String fullMethodName) {
         var row = TABLE.get(fullMethodName);
         return row == null ? SHORT : row.kind;
+    }
+
+    /// Returns whether any method that a client names has a trait.
+    public static boolean hasTrait(String fullMethodName, Trait trait) {
+        var row = TABLE.get(fullMethodName);
+        return row != null && row.has(trait);
     }
 
     /// Returns the full names of the methods that have a trait.
