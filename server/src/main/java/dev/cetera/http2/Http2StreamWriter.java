@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// Writes to the streams of one gRPC connection directly, bypassing grpc-java. Large responses are paced by
 /// [ChunkedResponses].
 ///
-/// Responses that grpc-java buffers whole are throttled by a [ResponseBacklog].
+/// Responses that cannot wait for a turn are throttled by a [ResponseBacklog].
 ///
 /// Confined to the connection's event loop, except for the methods of [DirectConnection].
 final class Http2StreamWriter implements DirectConnection {
@@ -270,6 +270,11 @@ final class Http2StreamWriter implements DirectConnection {
                 context.executor().execute(responseBacklog::drain);
             }
         }
+    }
+
+    @Override
+    public void adjustPacedBytes(int deltaBytes) {
+        unsent.addPacedBytes(deltaBytes);
     }
 
     @Override

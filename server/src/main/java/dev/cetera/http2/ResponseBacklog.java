@@ -7,9 +7,9 @@ import dev.cetera.rpc.ChunkedResponseSink;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
-/// Applies backpressure to the responses of one connection that grpc-java buffers whole. Only a limited amount may be
-/// in flight; further calls are queued, up to a byte limit, so that a client that sends requests without reading cannot
-/// exhaust memory.
+/// Applies backpressure to the responses of one connection that cannot wait for a turn, such as those to writes. Only a
+/// limited amount may be in flight; further calls are queued, up to a byte limit, so that a client that sends requests
+/// without reading cannot exhaust memory.
 ///
 /// Confined to the connection's event loop, except for [#isOverloaded].
 final class ResponseBacklog {

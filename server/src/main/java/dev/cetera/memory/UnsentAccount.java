@@ -54,6 +54,7 @@ public final class UnsentAccount {
 
     private final StallClock socketClock = new StallClock(StallClock.READ_STALL_NANOS);
     private long heldBytes;
+    private long pacedBytes;
     private long socketBytes;
     private long permittedBytes;
 
@@ -83,7 +84,7 @@ public final class UnsentAccount {
         return scheduler;
     }
 
-    /// Returns the bytes of the gRPC responses that are buffered whole.
+    /// Returns the bytes of the gRPC responses that are buffered whole, and could not wait for a turn.
     public long responseBytes() {
         return responseBytes.get();
     }
@@ -96,6 +97,14 @@ public final class UnsentAccount {
         if (bytes > FREE_BYTES) {
             requestSample.run();
         }
+    }
+
+    /// Adjusts the bytes that grpc-java buffers for calls that limit their own responses. Unlike [#responseBytes], they
+    /// keep no other call from starting.
+    public synchronized void addPacedBytes(int deltaBytes) {
+        pacedBytes += deltaBytes;
+        charge(0);
+        requestSample.run();
     }
 
     /// Adjusts the other bytes that wait for the client outside the socket, such as chunks. Their holder must not need
@@ -117,7 +126,7 @@ public final class UnsentAccount {
     }
 
     private synchronized long unsentBytes() {
-        long bytes = responseBytes.get() + heldBytes + socketBytes;
+        long bytes = responseBytes.get() + pacedBytes + heldBytes + socketBytes;
         return bytes > FREE_BYTES ? bytes : 0;
     }
 

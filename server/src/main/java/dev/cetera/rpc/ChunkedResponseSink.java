@@ -78,6 +78,11 @@ public interface ChunkedResponseSink {
     /// These bytes delay the calls passed to [#startWhenWritable].
     void adjustUnsentBytes(int deltaBytes);
 
+    /// The same for bytes that must delay no call; see [UnsentAccount#addPacedBytes].
+    default void adjustPacedBytes(int deltaBytes) {
+        adjustUnsentBytes(deltaBytes);
+    }
+
     /// Returns whether so many response bytes are unsent that a response which cannot wait must be dropped.
     default boolean isOverloaded() {
         return false;

@@ -247,10 +247,6 @@ final class Http2StreamWriterTest {
         }
     }
 
-    private void putLargeValue() {
-        putValue(LARGE_VALUE_BYTES);
-    }
-
     private void putValue(int bytes) {
         var request = putRequest(ByteString.copyFromUtf8("k"), ByteString.copyFrom(new byte[bytes]));
         server.node.put(request, new Callback<>() {
@@ -299,43 +295,33 @@ final class Http2StreamWriterTest {
         return server.node.requests.stream().filter(ALL_KEYS::equals).count();
     }
 
-    @Test
-    void callsQueueBehindUnreadResponses() throws Exception {
-        putLargeValue();
-        var first = rangeAllKeys();
-        await("the first list is asked for", TIMEOUT, () -> rangeRequestCount() == 1);
-        assertOtherConnectionIsServed(); // the node serves in order, so the range has its response
-        var second = rangeAllKeys();
-        assertOtherConnectionIsServed();
-        assertThat(rangeRequestCount()).isEqualTo(1);
-        first.call.request(1);
-        assertThat(first.message.get(30, SECONDS).getKvsCount()).isEqualTo(1);
-        second.call.request(1);
-        assertThat(second.message.get(30, SECONDS).getKvsCount()).isEqualTo(2);
-        assertThat(rangeRequestCount()).isEqualTo(2);
+    /// Leaves the large response to a write unread.
+    private ManualCall<TxnRequest, TxnResponse> fillBacklog() throws Exception {
+        putValue(LARGE_VALUE_BYTES);
+        var request = TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder().setRequestRange(ALL_KEYS))
+                .addSuccess(RequestOp.newBuilder().setRequestPut(putRequest(ALL_KEYS.getKey(), ByteString.EMPTY)))
+                .build();
+        var call = new ManualCall<>(server, KVGrpc.getTxnMethod(), request);
+        await("the response is buffered", TIMEOUT, () -> server.unsentBytes() > LARGE_VALUE_BYTES);
+        return call;
     }
 
-    /// grpc-java buffers the messages of a streaming RPC, whatever their size.
     @Test
-    void rangeStreamQueuesBehindAnUnreadRangeStream() throws Exception {
-        putLargeValue();
-        var first = new ManualCall<>(server, KVGrpc.getRangeStreamMethod(), ALL_KEYS);
-        await("the first list is asked for", TIMEOUT, () -> rangeRequestCount() == 1);
-        assertOtherConnectionIsServed(); // the node serves in order, so the range has its response
-        var second = new ManualCall<>(server, KVGrpc.getRangeStreamMethod(), ALL_KEYS);
+    void callsQueueBehindUnreadResponsesToWrites() throws Exception {
+        var first = fillBacklog();
+        long earlierCount = rangeRequestCount();
+        var second = rangeAllKeys();
         assertOtherConnectionIsServed();
-        assertThat(rangeRequestCount()).isEqualTo(1);
+        assertThat(rangeRequestCount()).isEqualTo(earlierCount);
         first.call.request(1);
-        assertThat(first.message.get(30, SECONDS).getRangeResponse().getKvsCount())
-                .isEqualTo(1);
         second.call.request(1);
-        assertThat(second.message.get(30, SECONDS).getRangeResponse().getKvsCount())
-                .isEqualTo(2);
+        assertThat(second.closeStatus.get(30, SECONDS).isOk()).isTrue();
     }
 
     @Test
     void chunkedResponseIsNotBlockedByAnUnreadStream() throws Exception {
-        putValue(3 << 20); // above the client's window, but below the backlog's limit
+        putValue(3 << 20); // above the client's window
         var unreadCall = rangeAllKeys();
         await("the value is asked for", TIMEOUT, () -> rangeRequestCount() == 1);
         assertOtherConnectionIsServed();
@@ -370,11 +356,7 @@ final class Http2StreamWriterTest {
 
     /// Sends the given number of 400 kB puts behind an unread response.
     private void assertExcessQueuedPutsAreRejected(int count, long otherUnsentBytes) throws Exception {
-        putLargeValue();
-        var unreadCall = rangeAllKeys();
-        await("the list is asked for", TIMEOUT, () -> rangeRequestCount() == 1);
-        assertOtherConnectionIsServed();
-        await("the response is buffered", TIMEOUT, () -> server.unsentBytes() > 4 << 20);
+        var unreadCall = fillBacklog();
         server.addUnsentBytes(otherUnsentBytes);
         var put = putRequest(ByteString.copyFromUtf8("b"), ByteString.copyFrom(new byte[400_000]));
         var queuedPuts = new ArrayList<ManualCall<PutRequest, PutResponse>>();
@@ -409,11 +391,7 @@ final class Http2StreamWriterTest {
     void emptyBacklogQueuesACallOfAnySizeUnderMemoryPressure() throws Exception {
         server.close();
         server = new TestServer(new RpcLimits(4, 2 << 20));
-        putLargeValue();
-        var unreadCall = rangeAllKeys();
-        await("the list is asked for", TIMEOUT, () -> rangeRequestCount() == 1);
-        assertOtherConnectionIsServed();
-        await("the response is buffered", TIMEOUT, () -> server.unsentBytes() > 4 << 20);
+        var unreadCall = fillBacklog();
         server.addUnsentBytes(2 * ClientMemory.UNSENT_BYTES);
         int size = 3 << 19; // above the limit for all queued calls
         var put = putRequest(ByteString.copyFromUtf8("b"), ByteString.copyFrom(new byte[size]));

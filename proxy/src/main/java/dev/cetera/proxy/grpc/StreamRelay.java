@@ -62,6 +62,11 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
     }
 
     @Override
+    protected boolean isPaced() {
+        return true;
+    }
+
+    @Override
     public void onReady() {
         route.thread().execute(this::requestNext);
     }

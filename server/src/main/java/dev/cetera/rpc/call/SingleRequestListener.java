@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The listener of a call with a single request. The call starts once its connection has drained enough of the earlier
-/// responses, and the part of its own response that grpc-java buffers delays later calls. Confined to the call's event
-/// loop, except for [#onError] and [#setUnsentBytes].
+/// responses. The part of its own response that grpc-java buffers delays later calls, unless it is [paced][#isPaced].
+/// Confined to the call's event loop, except for [#onError] and [#setUnsentBytes].
 ///
 /// @param <Q> the request type
 /// @param <A> the type of a response message
@@ -177,8 +177,19 @@ public abstract class SingleRequestListener<Q extends Message, A> extends Server
     /// are already counted when grpc-java reports the end of the call.
     public final void setUnsentBytes(int bytes) {
         int previousBytes = unsentBytes.getAndSet(bytes);
-        if (sink != null && previousBytes != bytes) {
+        if (sink == null || previousBytes == bytes) {
+            return;
+        }
+        if (isPaced()) {
+            sink.adjustPacedBytes(bytes - previousBytes);
+        } else {
             sink.adjustUnsentBytes(bytes - previousBytes);
         }
+    }
+
+    /// Returns whether the call waits before it produces a response. Such a response must not delay later calls,
+    /// because the client may wait for one of them before it reads on. Must not change once bytes are counted.
+    protected boolean isPaced() {
+        return permit != null;
     }
 }
