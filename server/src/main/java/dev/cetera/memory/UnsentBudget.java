@@ -97,6 +97,11 @@ public final class UnsentBudget {
         return waiterCount.get();
     }
 
+    /// Returns whether so little is in use that producers need not keep their chunks small.
+    public boolean isMostlyFree() {
+        return usedBytes.get() < limitBytes / 4;
+    }
+
     public boolean isFullFor(Pace pace) {
         long bytes = (long) (usedBytes.get() / pace.usageFactor);
         return bytes >= limitBytes || (bytes >= limitBytes / 4 && !chunkShare.allows(bytes));

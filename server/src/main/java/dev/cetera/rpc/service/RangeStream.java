@@ -38,6 +38,9 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
     /// The approximate size of the key-values in one message, well below the default receive limit of clients.
     static final int CHUNK_BYTES = 256 * 1024;
 
+    /// The size while memory is in demand. Each stream that waits for its window holds one chunk.
+    private static final int SMALL_CHUNK_BYTES = 32 * 1024;
+
     private static final Status SORT_UNSUPPORTED =
             Status.UNIMPLEMENTED.withDescription("RangeStream does not support custom sort orders");
     private static final Status FILTERS_UNSUPPORTED =
@@ -218,13 +221,15 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
                 reading = true;
             }
             setUnsentBytes(0);
-            if (chunkPermit.acquire((long) CHUNK_BYTES + next.range.maxKvBytes(), () -> read(next))) {
-                read(next);
+            var budget = ChunkedResponseSink.account(call.getAttributes()).budget();
+            int bytes = budget.isMostlyFree() ? CHUNK_BYTES : SMALL_CHUNK_BYTES;
+            if (chunkPermit.acquire((long) bytes + next.range.maxKvBytes(), () -> read(next, bytes))) {
+                read(next, bytes);
             }
         }
 
-        private void read(Remainder next) {
-            next.range.readNext(CHUNK_BYTES, new Callback<>() {
+        private void read(Remainder next, int bytes) {
+            next.range.readNext(bytes, new Callback<>() {
                 @Override
                 public void onSuccess(List<KeyValue> kvs) {
                     send(next, kvs);
