@@ -12,6 +12,7 @@ import dev.cetera.rpc.DirectConnection.Frames;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Stream;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The responses of one connection that are sent in chunks. The next chunk is produced only when the stream window,
 /// the connection window and the socket can take it, and when it has a [SendPermit]. All unread responses of a
-/// connection therefore cost a few chunks in total, plus the state needed to resume them.
+/// connection therefore cost a few chunks in total, plus one for each stream whose own window is exhausted.
 ///
 /// Confined to the connection's event loop.
 final class ChunkedResponses {
@@ -50,7 +51,8 @@ final class ChunkedResponses {
     /// The chunked responses by stream ID, with the most recently served one last.
     private final Map<Integer, ChunkedResponse> responses = new LinkedHashMap<>();
 
-    /// The number of response chunks that are being produced, or are waiting for flow control or the socket.
+    /// The number of chunks that are being produced, or are waiting for the connection's window or the socket.
+    /// One that waits only for its stream's window does not count, because it must not delay other streams.
     private int pendingChunks;
 
     ChunkedResponses(Http2StreamWriter writer, GrpcHttp2ConnectionHandler connection, UnsentAccount unsent) {
@@ -74,10 +76,15 @@ final class ChunkedResponses {
         }
     }
 
-    /// Handles a chunk that was written or will not be produced, which may free capacity for any response. If there
-    /// is capacity for only one chunk, the responses are served round-robin.
+    /// Handles a chunk that was written or will not be produced.
     private void onChunkDone(ChunkedResponse owner) {
         owner.ownPendingChunks--;
+        onConnectionFreed(owner);
+    }
+
+    /// Handles a chunk that no longer waits for the connection, which may free capacity for any response. If there is
+    /// capacity for only one chunk, the responses are served round-robin.
+    private void onConnectionFreed(ChunkedResponse owner) {
         if (--pendingChunks == MIN_PENDING - 1 || pendingChunks == 0) {
             if (responses.remove(owner.id, owner)) {
                 responses.put(owner.id, owner);
@@ -117,6 +124,9 @@ final class ChunkedResponses {
         private boolean awaitingChunk;
 
         private int ownPendingChunks;
+
+        /// The size of the chunks that are queued and not completely written.
+        private int queuedBytes;
 
         /// Whether the socket took the previous chunk at once.
         private boolean keepsUp;
@@ -228,10 +238,7 @@ final class ChunkedResponses {
                 responses.remove(id);
                 end();
             }
-            var written = writer.write(context, id, data).addListener(_ -> {
-                unsent.addHeldBytes(-heldBytes);
-                onChunkDone(this);
-            });
+            var written = enqueue(data, heldBytes);
             if (keepsUp) {
                 requestNextChunk(); // it is read while this one is flushed
             }
@@ -242,6 +249,24 @@ final class ChunkedResponses {
             } else {
                 requestNextChunk();
             }
+        }
+
+        /// Queues a chunk, which is pending until the part that fits the stream's window has been written.
+        private ChannelFuture enqueue(ByteBuf data, long heldBytes) {
+            int bytes = data.readableBytes();
+            var stream = connection.connection().stream(id);
+            long window = (long) connection.encoder().flowController().windowSize(stream) - queuedBytes;
+            queuedBytes += bytes;
+            var head = window <= 0 || window >= bytes
+                    ? context.newSucceededFuture()
+                    : writer.write(context, id, data.readRetainedSlice((int) window));
+            var written = writer.write(context, id, data).addListener(_ -> {
+                unsent.addHeldBytes(-heldBytes);
+                queuedBytes -= bytes;
+                ownPendingChunks--;
+            });
+            (window >= bytes ? written : head).addListener(_ -> onConnectionFreed(this));
+            return written.addListener(_ -> requestNextChunk());
         }
 
         private void abortResponse() {
