@@ -156,7 +156,7 @@ final class Http2StreamWriter implements DirectConnection {
     public void sendFrames(int stream, Frames messages, Runnable onWritten) {
         var context = requireContext();
         add(() -> eventAdmission.submit(
-                messages.contentBytes(), () -> writeFrames(context, stream, messages, onWritten)));
+                stream, messages.contentBytes(), () -> writeFrames(context, stream, messages, onWritten)));
     }
 
     private void writeFrames(ChannelHandlerContext context, int stream, Frames messages, Runnable onWritten) {
@@ -214,8 +214,8 @@ final class Http2StreamWriter implements DirectConnection {
     }
 
     @Override
-    public void runAfterWrites(Runnable task) {
-        add(() -> eventAdmission.submit(0, task));
+    public void runAfterWrites(int stream, Runnable task) {
+        add(() -> eventAdmission.runAfterWrites(stream, task));
     }
 
     @Override

@@ -158,6 +158,11 @@ public final class UnsentAccount {
         return unsentBytes() > UnsentBudget.SMALL_BYTES;
     }
 
+    /// The same, without the bytes that wait for the windows of other streams.
+    public synchronized boolean hasSocketBacklog() {
+        return socketBytes > UnsentBudget.SMALL_BYTES;
+    }
+
     public synchronized boolean isSlow() {
         return lagMillis >= SLOW_MILLIS;
     }

@@ -48,6 +48,6 @@ public interface DirectConnection extends ChunkedResponseSink {
     /// Resets a stream and discards its unsent messages. The client sees an error after which it resumes a watch.
     void abort(int streamId);
 
-    /// Runs a task on the event loop, after all earlier calls to [#sendFrames].
-    void runAfterWrites(Runnable task);
+    /// Runs a task on the event loop, after all earlier calls to [#sendFrames] for a stream.
+    void runAfterWrites(int streamId, Runnable task);
 }

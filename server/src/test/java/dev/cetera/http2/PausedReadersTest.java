@@ -137,7 +137,7 @@ final class PausedReadersTest {
     }
 
     @Test
-    void largeWatchResponseWaitsAndKeepsItsPlace() {
+    void largeWatchResponseWaitsAndDelaysOnlyItsOwnStream() {
         var channel = new EmbeddedChannel();
         var budget = new UnsentBudget(
                 1 << 20,
@@ -149,13 +149,14 @@ final class PausedReadersTest {
         var admission = new EventAdmission(new UnsentAccount(budget, scheduler, () -> {}));
         var written = new ArrayList<Integer>();
         others.addHeldBytes(2 << 20);
-        List.of(1, 100_000, 2).forEach(size -> admission.submit(size, () -> written.add(size)));
+        List.of(1, 100_000, 2).forEach(size -> admission.submit(1, size, () -> written.add(size)));
+        admission.submit(3, 3, () -> written.add(3));
         admission.onFlushed();
         channel.runPendingTasks();
-        assertThat(written).containsExactly(1);
+        assertThat(written).containsExactly(1, 3);
         others.close();
         channel.runPendingTasks();
-        assertThat(written).containsExactly(1, 100_000, 2);
+        assertThat(written).containsExactly(1, 3, 100_000, 2);
         admission.onFlushed();
         assertThat(budget.usedBytes()).isZero();
     }

@@ -165,7 +165,7 @@ final class SimStreamWriter implements DirectConnection {
     }
 
     @Override
-    public void runAfterWrites(Runnable action) {
+    public void runAfterWrites(int stream, Runnable action) {
         runOnEventLoop(action);
     }
 

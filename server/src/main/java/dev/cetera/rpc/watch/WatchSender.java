@@ -357,7 +357,7 @@ sealed interface WatchSender {
         @Override
         public void close(Status status) {
             flush();
-            directConnection.runAfterWrites(() -> call.close(status, new Metadata()));
+            directConnection.runAfterWrites(streamId, () -> call.close(status, new Metadata()));
         }
     }
 }

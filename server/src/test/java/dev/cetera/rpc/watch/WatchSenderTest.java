@@ -54,7 +54,7 @@ final class WatchSenderTest {
         }
 
         @Override
-        public void runAfterWrites(Runnable task) {
+        public void runAfterWrites(int stream, Runnable task) {
             task.run();
         }
 

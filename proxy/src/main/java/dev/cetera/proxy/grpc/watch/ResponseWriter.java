@@ -147,6 +147,6 @@ final class ResponseWriter {
 
     void close(Status status) {
         flush();
-        connection.runAfterWrites(() -> call.close(status, new Metadata()));
+        connection.runAfterWrites(streamId, () -> call.close(status, new Metadata()));
     }
 }
