@@ -95,6 +95,7 @@ record MetricsBinder(Metrics metrics) {
                 watches.dispatcher().counters()::watcherBytes,
                 watch::watcherRefusals);
         metrics.memory.bindBudget("events", watch.eventLimitBytes(), watch::eventBytes, watch::evictions);
+        metrics.memory.bindWaiters("events", watches.dispatcher()::waiterCount);
     }
 
     /// Exports how far the member has caught up.

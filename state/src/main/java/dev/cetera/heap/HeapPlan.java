@@ -112,7 +112,7 @@ public record HeapPlan(long heapBytes) {
         /// The posted messages that are being received, which are part of [#PEER_MESSAGES].
         POSTED_MESSAGES(Use.NESTED, 64, 64, 256),
         EVENT_RING(Use.MEMBER, 4, 0, 64),
-        /// The unread events at which no more are sent. A round in progress may use the rest of [#EVENTS].
+        /// The unread events at which large responses wait. Small ones and the last round use the rest of [#EVENTS].
         UNREAD_EVENTS(Use.NESTED, 32),
         /// The most events that are prepared at once, which are part of [#EVENTS]. More are streamed.
         REVISION_EVENTS(Use.NESTED, 32),

@@ -152,7 +152,7 @@ final class CatchUpScheduler {
                 } else if (events != null && group.nextRevision <= page.endRevision()) {
                     if (events.isEmpty()) {
                         registry.moveTo(watcher, page.endRevision() + 1);
-                    } else if (stream.canSendEvents()) {
+                    } else if (stream.canSend(events)) {
                         watcher.send(events, page.endRevision(), limits, counters);
                         registry.moveTo(watcher, page.endRevision() + 1);
                     }

@@ -312,7 +312,7 @@ public final class WatchHub {
                 if (collector.overflowRevision() != WatchStream.NO_REVISION) {
                     registry.moveTo(watcher, fromRevision);
                     postponedStreams.add(watcher.stream);
-                } else if (watcher.stream.canSendEvents()) {
+                } else if (watcher.stream.canSend(events)) {
                     watcher.send(events, registry.dispatchedRevision, limits, counters);
                 } else {
                     registry.moveTo(watcher, fromRevision);

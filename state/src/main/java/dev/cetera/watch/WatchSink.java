@@ -6,6 +6,11 @@ public interface WatchSink {
     /// transport is writable again.
     boolean isReady();
 
+    /// Returns whether there is memory for a response of this size. If not, [#isReady] is false until there is.
+    default boolean hasMemoryFor(long eventBytes) {
+        return true;
+    }
+
     /// Sends one response. Allowed at any time, but once [#isReady] is false the hub only completes responses that
     /// belong together.
     void send(Response response);

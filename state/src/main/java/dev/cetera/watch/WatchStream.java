@@ -71,7 +71,18 @@ public final class WatchStream {
 
     /// Returns whether there is something to read from the store, and the client can take it.
     boolean canRead() {
-        return !closed && !readInFlight && (transfer != null ? sink.isReady() : !unsynced.isEmpty() && canSendEvents());
+        if (closed || readInFlight) {
+            return false;
+        }
+        // The size of a part is unknown, and one that has been read cannot wait.
+        return transfer != null
+                ? sink.isReady() && sink.hasMemoryFor(Long.MAX_VALUE)
+                : !unsynced.isEmpty() && canSendEvents();
+    }
+
+    /// Returns whether these events can be sent now.
+    boolean canSend(Events events) {
+        return canSendEvents() && sink.hasMemoryFor(events.size());
     }
 
     /// Returns whether events can be sent now.

@@ -81,6 +81,9 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     /// Whether a large revision is being sent.
     private boolean transferring;
 
+    /// The size of the response that did not fit, until the next is sent. History is not read again before it fits.
+    private long awaitedBytes;
+
     private boolean flushScheduled;
     private boolean hasHadWatch;
     private boolean halfClosed;
@@ -321,14 +324,26 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
 
     @Override
     public boolean isReady() {
-        if (ended || !sender.isReady()) {
-            return false;
+        return !ended && sender.isReady() && hasMemoryFor(awaitedBytes);
+    }
+
+    @Override
+    public boolean hasMemoryFor(long eventBytes) {
+        if (dispatcher.memory().allowsResponse(eventBytes)) {
+            return true;
         }
-        if (dispatcher.memory().isFull()) {
-            dispatcher.throttle(this);
-            return false;
+        awaitedBytes = eventBytes;
+        dispatcher.throttle(this);
+        return false;
+    }
+
+    /// Resumes a throttled call if its response fits now, and returns whether it does.
+    boolean tryResume() {
+        boolean fits = dispatcher.memory().allowsResponse(awaitedBytes);
+        if (fits) {
+            onReady();
         }
-        return true;
+        return fits;
     }
 
     void evictIfStalled() {
@@ -370,6 +385,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
             transferring = !endsResponse;
             sender.setTransferring(transferring);
         }
+        awaitedBytes = 0;
         sender.send(message);
         var response = message.response();
         if (!response.events().isEmpty()) {

@@ -96,6 +96,8 @@ public final class WatchDispatcher {
     /// the store.
     private volatile long neededRevision;
 
+    private volatile int waiterCount;
+
     // State confined to the dispatcher thread
     private final WatchHub hub;
     private final WatchHeaders headers;
@@ -170,6 +172,11 @@ public final class WatchDispatcher {
         return memory;
     }
 
+    /// Returns the number of calls that waited for memory at the last tick.
+    public int waiterCount() {
+        return waiterCount;
+    }
+
     public WatchCounters counters() {
         return counters;
     }
@@ -235,7 +242,7 @@ public final class WatchDispatcher {
         abandonedCalls.add(call);
     }
 
-    /// Notifies the call that it is ready once unread events fit their budget again.
+    /// Notifies the call that it is ready once its response fits the budget of unread events.
     void throttle(WatchCall call) {
         throttledCalls.add(call);
     }
@@ -271,14 +278,14 @@ public final class WatchDispatcher {
             hub.tick(now);
             checkLeader(now);
             redirectIfUnavailable(now);
-            if (memory.isFull()) {
+            didWork |= throttledCalls.removeIf(WatchCall::tryResume);
+            waiterCount = throttledCalls.size();
+            if (!throttledCalls.isEmpty()) {
                 List.copyOf(calls).forEach(WatchCall::evictIfStalled);
             }
         }
         if (!throttledCalls.isEmpty() && !memory.isFull()) {
-            throttledCalls.forEach(WatchCall::onReady);
-            throttledCalls.clear();
-            didWork = true;
+            didWork |= throttledCalls.removeIf(WatchCall::tryResume);
         }
         callsToFlush.forEach(WatchCall::flush);
         callsToFlush.clear();

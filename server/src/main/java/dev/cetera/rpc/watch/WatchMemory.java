@@ -7,6 +7,7 @@ import dev.cetera.heap.HeapShare;
 import dev.cetera.heap.HeapSize;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.memory.RefusalLog;
+import dev.cetera.memory.UnsentBudget;
 import dev.cetera.rpc.DirectConnection.Frames;
 import dev.cetera.watch.WatchCounters;
 import dev.cetera.watch.WatchSpec;
@@ -16,6 +17,9 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// Bounds the memory of all watchers, and of the events that clients have not read yet. Thread-safe.
 public final class WatchMemory {
+    /// Exceeds the history pages that are read while memory is short, unless they have a large value.
+    private static final int MEDIUM_BYTES = 128 << 10;
+
     private final HeapShare watcherShare;
     private final HeapShare eventShare;
     private final long eventLimitBytes;
@@ -83,11 +87,18 @@ public final class WatchMemory {
         }
     }
 
-    /// Returns whether unread events exceed their budget, so that no stream may be sent more. Watchers then fall
+    /// Returns whether unread events exceed their budget, so that large responses must wait. Their watchers then fall
     /// behind and catch up later.
     boolean isFull() {
-        long usedBytes = eventBytes.get();
-        return usedBytes > eventLimitBytes || !eventShare.allows(usedBytes);
+        return !allowsResponse(Long.MAX_VALUE);
+    }
+
+    /// Returns whether a response may be sent. Smaller ones may exceed the budget by up to a fifth, so that they do not
+    /// wait for the slow readers of larger ones. [Budget#EVENTS] covers that.
+    boolean allowsResponse(long bytes) {
+        int percent = bytes <= UnsentBudget.SMALL_BYTES ? 120 : bytes <= MEDIUM_BYTES ? 110 : 100;
+        long scaledBytes = eventBytes.get() * 100 / percent;
+        return scaledBytes <= eventLimitBytes && eventShare.allows(scaledBytes);
     }
 
     /// Returns the current limit on unread events together with those that are being prepared.

@@ -76,7 +76,7 @@ class WatchStallTest {
 
     /// The value fits the flow-control window, but the client stops reading its socket, like a paused process.
     @Test
-    void stalledSocketIsClosedWhenEventsFillTheirBudget() throws Exception {
+    void stalledSocketIsClosedWhenAnotherWatchWaitsForMemory() throws Exception {
         var resume = new CountDownLatch(1);
         var loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
         try (var server = WatchTestServer.start()) {
@@ -93,11 +93,12 @@ class WatchStallTest {
             server.put("k", "v".repeat(40 << 20));
             var memory = server.loop.dispatcher().memory();
             await("the event is sent", Duration.ofSeconds(20), () -> memory.eventBytes() > 20 << 20);
-            memory.retain(this, memory.eventLimitBytes());
+            memory.retain(this, 2 * memory.eventLimitBytes());
+            server.open().create(watchAllKeys());
             await(
                     "its events are released",
                     Duration.ofSeconds(40),
-                    () -> counters(server).streams() == 0
+                    () -> counters(server).streams() == 1
                             && server.loop.dispatcher().inFlightBytes() == 0);
             resume.countDown();
             assertThat(pausedLoopTask.get()).isTrue();
