@@ -9,9 +9,11 @@ import dev.cetera.loop.TimeSource;
 import dev.cetera.memory.RefusalLog;
 import dev.cetera.memory.UnsentBudget;
 import dev.cetera.rpc.DirectConnection.Frames;
+import dev.cetera.watch.Events;
 import dev.cetera.watch.WatchCounters;
 import dev.cetera.watch.WatchSpec;
 import dev.cetera.watch.WatchStream;
+import java.util.ArrayList;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -27,6 +29,7 @@ public final class WatchMemory {
     private final RefusalLog watcherRefusals;
     private final RefusalLog eventRefusals;
     private final AtomicLong eventBytes = new AtomicLong();
+    private final SharedArrays sharedArrays = new SharedArrays();
 
     /// The number of unsent responses that contain each large array, by identity. Streams share these arrays, so each
     /// counts once.
@@ -59,18 +62,27 @@ public final class WatchMemory {
         return false;
     }
 
-    /// Accounts for messages that are passed to a connection; [#onSent] must follow.
-    void onSending(Frames frames) {
+    /// Accounts for messages that are about to be passed to a connection.
+    ///
+    /// @return equal messages that share their large arrays with other streams; [#onSent] must follow for these
+    Frames onSending(Frames frames) {
         eventBytes.addAndGet(frames.bytes().length);
-        for (var array : frames.leadingArrays()) {
-            retain(array, HeapSize.ofArray(array.length));
+        if (frames.leadingArrays().isEmpty()) {
+            return frames;
         }
+        var arrays = new ArrayList<>(frames.leadingArrays());
+        arrays.replaceAll(array -> array.length < Events.SHARED_BYTES ? array : sharedArrays.retain(array));
+        arrays.forEach(array -> retain(array, HeapSize.ofArray(array.length)));
+        return new Frames(arrays, frames.bytes(), frames.length(), frames.messageCount());
     }
 
     void onSent(Frames frames) {
         eventBytes.addAndGet(-frames.bytes().length);
         for (var array : frames.leadingArrays()) {
             release(array, HeapSize.ofArray(array.length));
+            if (array.length >= Events.SHARED_BYTES) {
+                sharedArrays.release(array);
+            }
         }
     }
 

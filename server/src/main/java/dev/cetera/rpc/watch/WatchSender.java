@@ -312,10 +312,9 @@ sealed interface WatchSender {
             int length = batch.size();
             if (length > 0) {
                 inFlightBytes.addAndGet(BATCH_OVERHEAD_BYTES + length);
-                var frames = batch.take();
+                var frames = memory.onSending(batch.take());
                 var batchTiming = timing;
                 timing = null;
-                memory.onSending(frames);
                 directConnection.sendFrames(streamId, frames, () -> {
                     if (batchTiming != null) {
                         batchTiming.recordWritten();
