@@ -305,6 +305,24 @@ class WatchCoalescingTest {
     }
 
     @Test
+    void smallEventsPassAStreamThatFillsTheBudget() throws Exception {
+        try (var proxy = proxy(member.address(), 2_000_000, 1_000_000);
+                var paused = stream(proxy.channel());
+                var readingStream = stream(proxy.channel())) {
+            subscribe(paused, key("pass/large"));
+            subscribe(readingStream, key("pass/small"));
+            readingStream.requestUnbounded();
+            long largeRevision = put(member.channel(), "pass/large", "v".repeat(1_050_000));
+            for (int i = 0; i < 20; i++) {
+                long revision = put(member.channel(), "pass/small", "v");
+                assertThat(readRevisions(readingStream, 1)).containsExactly(revision);
+            }
+            paused.requestUnbounded();
+            assertThat(readRevisions(paused, 1)).containsExactly(largeRevision);
+        }
+    }
+
+    @Test
     void watchersBeyondTheBudgetAreRefused() throws Exception {
         try (var proxy = proxy(member.address(), 200_000, 10_000);
                 var stream = stream(proxy.channel())) {

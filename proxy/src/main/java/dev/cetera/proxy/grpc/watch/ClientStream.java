@@ -5,6 +5,7 @@ import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
+import dev.cetera.memory.UnsentBudget;
 import dev.cetera.proxy.grpc.call.Credentials;
 import dev.cetera.rpc.RequestParser;
 import io.grpc.ServerCall;
@@ -208,6 +209,12 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
             requestHandled = false;
             call.request(1);
         }
+    }
+
+    boolean isNextResponseSmall() {
+        var watcher = sendQueue.peek();
+        var batch = watcher == null || watcher.source == null ? null : watcher.source.batchAt(watcher.position);
+        return !writer.isInTransfer() && (batch == null || batch.heapBytes() <= UnsentBudget.SMALL_BYTES);
     }
 
     private void sendEvents(Watcher watcher) {

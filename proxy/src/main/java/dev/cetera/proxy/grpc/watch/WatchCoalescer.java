@@ -276,8 +276,10 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
     }
 
     /// Returns whether the unsent responses are within their budget. If not, the stream is marked dirty once they are.
+    /// Small responses may exceed it by an eighth, so that they do not wait for the slow readers of large ones.
     boolean hasCapacityFor(ClientStream stream) {
-        if (unsentBytes.get() < limits.budgetBytes()) {
+        long excessBytes = unsentBytes.get() - limits.budgetBytes();
+        if (excessBytes < 0 || (excessBytes < limits.budgetBytes() / 8 && stream.isNextResponseSmall())) {
             return true;
         }
         throttledStreams.add(stream);
@@ -296,7 +298,7 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
 
     private void tick() {
         sharedWatches.values().forEach(watches -> watches.forEach(SharedWatch::tick));
-        if (unsentBytes.get() >= limits.budgetBytes()) {
+        if (unsentBytes.get() >= limits.budgetBytes() && !throttledStreams.isEmpty()) {
             List.copyOf(streams).forEach(ClientStream::resetIfStalled);
         }
         thread.schedule(this::tick, TICK_INTERVAL);
