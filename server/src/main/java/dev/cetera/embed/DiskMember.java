@@ -230,6 +230,15 @@ final class DiskMember implements NodeFactory.RunningMember {
     }
 
     @Override
+    public boolean areViewsNeeded() {
+        var engine = member.engine();
+        // The dispatcher cannot see that the HTTP/2 window of a gateway watch has stalled.
+        return watches.dispatcher().waiterCount() > 0
+                || engine.sortMemory().hasWaiters()
+                || engine.machine().store().pins().holdReplacedBackend();
+    }
+
+    @Override
     public void attach(HeapPool pool) {
         member.attach(pool);
         watches.dispatcher().memory().attach(pool);

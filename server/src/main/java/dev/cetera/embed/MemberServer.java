@@ -125,6 +125,7 @@ final class MemberServer {
         peers.identifyAs(node);
         SettingsLogger.log(config, release.get(), !isNew); // only now is the release certain
         running.attach(eventLoops.heapPool());
+        eventLoops.unsentBudget().addViewDemand(running::areViewsNeeded);
         new MetricsBinder(metrics).bind(node, release, config.settings(), eventLoops, peers.transport());
         listeners.certificateExpiries().forEach(metrics.files::bindCertificate);
         metrics.files.bindClientCertificates(listeners.seenCertificates()::validityByName);

@@ -44,6 +44,11 @@ public interface NodeFactory {
         /// Makes the member's pooled memory budgets borrow from a pool.
         default void attach(HeapPool pool) {}
 
+        /// See [dev.cetera.memory.UnsentAccount#areViewsNeeded].
+        default boolean areViewsNeeded() {
+            return false;
+        }
+
         /// Returns a future that completes when the member can serve clients, or fails if it never will.
         CompletableFuture<Void> ready();
 

@@ -60,9 +60,7 @@ final class Http2StreamWriter implements DirectConnection {
         @Nullable
         Reservation reservation(int stream);
 
-        boolean isPlainHttp(int stream);
-
-        boolean isBackup(int stream);
+        StallPolicy stallPolicy(int stream);
 
         /// Notifies the service that a call has been cancelled.
         void cancelCall(ChannelHandlerContext ctx, int stream) throws Http2Exception;

@@ -207,9 +207,15 @@ final class RequestAdmission {
         return call == null || call.kind == CallKind.STREAMING ? null : call.callReservation;
     }
 
-    boolean isBackup(int stream) {
+    StallPolicy stallPolicy(int stream) {
         var call = calls.get(stream);
-        return call != null && call.isBackup;
+        if (call == null) {
+            return StallPolicy.RESPONSE; // it has been refused
+        }
+        if (call.kind == CallKind.STREAMING) {
+            return StallPolicy.BIDIRECTIONAL;
+        }
+        return call.isBackup ? StallPolicy.BACKUP : StallPolicy.RESPONSE;
     }
 
     void onStreamClosed(int stream) {

@@ -283,13 +283,10 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     }
 
     @Override
-    public boolean isPlainHttp(int stream) {
-        return httpStreams.containsKey(stream);
-    }
-
-    @Override
-    public boolean isBackup(int stream) {
-        return admission != null && admission.isBackup(stream);
+    public StallPolicy stallPolicy(int stream) {
+        return httpStreams.containsKey(stream)
+                ? StallPolicy.TRANSFER
+                : Objects.requireNonNull(admission).stallPolicy(stream);
     }
 
     private StreamStallMonitor stalls() {

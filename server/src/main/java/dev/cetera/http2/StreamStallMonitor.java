@@ -96,20 +96,21 @@ final class StreamStallMonitor {
             }
             long idleNanos =
                     Math.max(unsent.idleNanos(), Math.max(own.idleNanos(nowNanos), shared.idleNanos(nowNanos)));
-            // The events of a watch have their own budget, whose owner ends the stream. A backup holds little, and a
-            // Go client reopens its window only after several MiB.
-            boolean isBidirectional = calls.reservation(id) == null && !calls.isPlainHttp(id);
-            if ((idleNanos >= timeoutNanos && (transfers.contains(id) || calls.isPlainHttp(id)))
-                    || (stalled.contains(id)
-                            && !isBidirectional
-                            && !calls.isBackup(id)
-                            && unsent.budget().isContended())) {
-                unsent.budget().refusals().recordStall();
-                writer.abort(id, isBidirectional ? Http2Error.INTERNAL_ERROR : Http2Error.ENHANCE_YOUR_CALM);
-            }
+            endIfNeeded(id, idleNanos);
             start();
         });
         stalledStreams = stalled;
+    }
+
+    private void endIfNeeded(int id, long idleNanos) {
+        var callPolicy = calls.stallPolicy(id);
+        var policy = transfers.contains(id) ? callPolicy.inTransfer() : callPolicy;
+        boolean areViewsNeeded = idleNanos >= timeoutNanos && unsent.areViewsNeeded(); // which takes shared locks
+        if (policy.mustEnd(idleNanos, timeoutNanos, unsent.budget().isContended(), areViewsNeeded)) {
+            unsent.budget().refusals().recordStall();
+            boolean isResumable = callPolicy == StallPolicy.BIDIRECTIONAL;
+            writer.abort(id, isResumable ? Http2Error.INTERNAL_ERROR : Http2Error.ENHANCE_YOUR_CALM);
+        }
     }
 
     private Map<Integer, Http2Stream> sendingStreams() {

@@ -4,6 +4,15 @@ import java.util.concurrent.TimeUnit;
 
 /// The definition of a stalled client, for sockets, HTTP/2 windows and uploads: the member waits for it, and it does
 /// not transfer [#PROGRESS_BYTES] in time. Not thread-safe.
+///
+/// A stalled client is ended in these places, each time because another needs what it holds:
+///
+/// - `StreamStallMonitor`: an HTTP/2 stream, by its `StallPolicy`
+/// - [UnsentAccount#onSample]: a socket, for its unsent bytes
+/// - `SendBufferMeter.installForHttp`: an HTTP/1.1 connection, for its view of the store
+/// - [Reservation#evictIfStalled]: an upload
+/// - `WatchCall.evictIfStalled`: a watch stream, for its unread events
+/// - The gRPC proxy's `ResponseWriter.resetIfStalled`: the same at a proxy
 public final class StallClock {
     /// After this time a sender ends if others need what it holds.
     static final long SEND_STALL_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -11,7 +20,7 @@ public final class StallClock {
     /// The same for a reader, which shows no progress until it has consumed much of its own buffers.
     public static final long READ_STALL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /// The default time after which a client ends in any case, if it holds a view of the store or a file.
+    /// The default time after which a reader ends if others need its view of the store or its file.
     public static final long TIMEOUT_MILLIS = 60_000;
 
     /// A client cannot keep what it holds by transferring single bytes.

@@ -49,6 +49,7 @@ public final class UnsentAccount {
     private final Scheduler scheduler;
     private final Runnable requestSample;
     private final AtomicLong responseBytes = new AtomicLong();
+    private volatile boolean hasUncountedViews;
 
     // State guarded by the lock
 
@@ -170,6 +171,16 @@ public final class UnsentAccount {
     /// Returns whether the client does not read its socket.
     public synchronized boolean isStalled() {
         return socketClock.isStalled(sampledNanos);
+    }
+
+    /// Returns whether others need what responses hold besides their unsent bytes, such as sort memory or files.
+    public boolean areViewsNeeded() {
+        return hasUncountedViews || budget.areViewsNeeded();
+    }
+
+    /// Records that the connection's responses hold data that no budget counts, so that it is always needed.
+    public void markUncountedViews() {
+        hasUncountedViews = true;
     }
 
     /// Returns for how long the socket has waited for the client.

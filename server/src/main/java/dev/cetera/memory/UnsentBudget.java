@@ -5,12 +5,15 @@ import dev.cetera.heap.HeapPool;
 import dev.cetera.heap.HeapShare;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.SequencedSet;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +65,8 @@ public final class UnsentBudget {
     private final AtomicInteger waiterCount = new AtomicInteger();
     private final AtomicBoolean serveScheduled = new AtomicBoolean();
 
+    private final List<BooleanSupplier> viewDemands = new CopyOnWriteArrayList<>();
+
     /// The queue that was served last is last.
     @GuardedBy("this")
     private final SequencedMap<Pace, PermitQueue> queues = new LinkedHashMap<>();
@@ -110,6 +115,15 @@ public final class UnsentBudget {
     /// Returns whether other clients need what a stalled one holds.
     public boolean isContended() {
         return waiterCount() > 0 || isFullFor(Pace.UNKNOWN) || !allowsCalls(2 * callBytes.get());
+    }
+
+    /// Adds a condition for [UnsentAccount#areViewsNeeded]. It is called on event loops, and must not block.
+    public void addViewDemand(BooleanSupplier isNeeded) {
+        viewDemands.add(isNeeded);
+    }
+
+    boolean areViewsNeeded() {
+        return viewDemands.stream().anyMatch(BooleanSupplier::getAsBoolean);
     }
 
     /// Returns whether responses that cannot wait have taken the usage far beyond what permits allow.

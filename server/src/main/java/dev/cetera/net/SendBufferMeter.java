@@ -58,10 +58,12 @@ public final class SendBufferMeter extends ChannelOutboundHandlerAdapter {
         this.onBacklog = onBacklog;
     }
 
-    /// Meters an HTTP/1.1 connection, and resets it when a response has stalled for the timeout.
+    /// Meters an HTTP/1.1 connection, and resets it if a response has stalled for the timeout and views are needed.
     public static void installForHttp(Channel channel, UnsentBudget budget, long timeoutMillis) {
         var _ = install(channel, budget, meter -> {
-            if (!channel.isWritable() && meter.account.idleNanos() >= TimeUnit.MILLISECONDS.toNanos(timeoutMillis)) {
+            if (!channel.isWritable()
+                    && meter.account.idleNanos() >= TimeUnit.MILLISECONDS.toNanos(timeoutMillis)
+                    && meter.account.areViewsNeeded()) {
                 budget.refusals().recordStall();
                 meter.reset();
             }

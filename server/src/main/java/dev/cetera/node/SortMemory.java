@@ -172,6 +172,10 @@ public final class SortMemory {
         completeWaiters();
     }
 
+    public synchronized boolean hasWaiters() {
+        return !waiters.isEmpty();
+    }
+
     public long limitBytes() {
         return budget.maxBytes();
     }

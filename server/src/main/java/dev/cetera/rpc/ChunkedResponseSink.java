@@ -65,7 +65,7 @@ public interface ChunkedResponseSink {
     void send(int streamId, int size, Source source);
 
     /// Sets whether a call holds a view of the store or a file until its client has read on. It is then cancelled if
-    /// the client stalls for the timeout. A response passed to [#send] counts as such.
+    /// the client stalls for the timeout and others need these. A response passed to [#send] counts as such.
     default void setTransferring(int streamId, boolean transferring) {}
 
     /// Runs a task that sends a small response: immediately, or on the event loop together with the other responses

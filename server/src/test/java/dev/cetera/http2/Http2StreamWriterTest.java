@@ -66,6 +66,7 @@ final class Http2StreamWriterTest {
     private LazyValues serve(int count, int valueBytes, ConnectionTimeouts timeouts) throws Exception {
         server.close();
         server = new TestServer(timeouts);
+        server.demandViews();
         var values = new LazyValues(count, valueBytes);
         server.node.streamedRange = values;
         return values;
@@ -198,7 +199,7 @@ final class Http2StreamWriterTest {
     }
 
     @Test
-    void stalledReaderIsResetAfterTheTimeout() throws Exception {
+    void stalledReaderIsResetWhenItsViewIsNeeded() throws Exception {
         var values = serve(50_000, 1_000, new ConnectionTimeouts(10_000, 10_000, 200));
         var client = rangeAllKeys();
         values.closed.get(30, SECONDS);
@@ -220,7 +221,7 @@ final class Http2StreamWriterTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"KV/RangeStream", "Maintenance/Snapshot"})
-    void streamWithoutWindowIsResetAfterTheTimeout(String method) throws Exception {
+    void streamWithoutWindowIsResetWhenItsViewIsNeeded(String method) throws Exception {
         var values = serve(9_000, 1_000, new ConnectionTimeouts(10_000, 10_000, 200));
         try (var client = new FrameClient(server.address())) {
             client.sendSetting(Http2CodecUtil.SETTINGS_INITIAL_WINDOW_SIZE, 0);

@@ -116,6 +116,11 @@ public final class TestServer implements AutoCloseable {
         otherClients.addHeldBytes(bytes);
     }
 
+    /// Simulates calls that wait for what the readers' views hold.
+    public void demandViews() {
+        eventLoops.unsentBudget().addViewDemand(() -> true);
+    }
+
     /// Returns the unsent response bytes that count toward the limit for all connections.
     public long unsentBytes() {
         return eventLoops.unsentBudget().usedBytes();

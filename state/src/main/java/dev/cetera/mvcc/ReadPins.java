@@ -45,6 +45,8 @@ public final class ReadPins {
     /// The heap that readers held after the last check.
     private volatile long heldHeapBytes;
 
+    private volatile boolean holdReplacedBackend;
+
     ReadPins(Store store, Backend backend) {
         this.store = store;
         this.backend = backend;
@@ -73,6 +75,11 @@ public final class ReadPins {
 
     private synchronized List<ReadPin> openPins() {
         return List.copyOf(pins);
+    }
+
+    /// Returns whether a reader, at the last check, kept a file that a defragmentation or a snapshot has replaced.
+    public boolean holdReplacedBackend() {
+        return holdReplacedBackend;
     }
 
     /// Evicts readers until the others are within the limits. Must be called around commits and index maintenance.
@@ -118,6 +125,7 @@ public final class ReadPins {
 
     private List<Usage> usages() {
         var usages = new ArrayList<Usage>();
+        boolean isAnyReplaced = false;
         for (var pin : openPins()) {
             boolean dropsTail = pin.requestTailDrop(backend.committedRevision());
             boolean changesIndex = pin.requestIndexChange();
@@ -126,6 +134,7 @@ public final class ReadPins {
                 // Hashes run one at a time and at the member's pace, which bounds their views.
                 var view = pin.kind == ReadPin.Kind.HASH || changesIndex ? null : resources.view();
                 var snapshot = resources.snapshot();
+                isAnyReplaced |= snapshot.isDatabaseClosed();
                 usages.add(new Usage(
                         pin,
                         snapshot.txid(),
@@ -133,6 +142,7 @@ public final class ReadPins {
                         view != null && dropsTail ? view.withoutTail() : view));
             }
         }
+        holdReplacedBackend = isAnyReplaced;
         return usages;
     }
 

@@ -50,6 +50,11 @@ public final class Snapshot implements Closeable {
         return tx.heldBytes();
     }
 
+    /// See [ReadTx#isDatabaseClosed].
+    public boolean isDatabaseClosed() {
+        return tx.isDatabaseClosed();
+    }
+
     /// See [Backend#generation].
     public long generation() {
         return generation;

@@ -63,6 +63,20 @@ class ReadPinsTest {
     }
 
     @Test
+    void readerOfAReplacedBackendIsReportedUntilItEnds() throws IOException {
+        overwriteAll(0, UNLIMITED);
+        var list = openList();
+        overwriteAll(1, UNLIMITED);
+        assertThat(store.pins().holdReplacedBackend()).isFalse();
+        fixture.backend.defragment();
+        assertThat(store.pins().enforce(UNLIMITED)).isEmpty();
+        assertThat(store.pins().holdReplacedBackend()).isTrue();
+        assertLists(list, 0);
+        assertThat(store.pins().enforce(UNLIMITED)).isEmpty();
+        assertThat(store.pins().holdReplacedBackend()).isFalse();
+    }
+
+    @Test
     void stalledListHoldsOnlyThePagesThatItSees() throws IOException {
         var limits = new ReaderLimits(3L * KEYS * VALUE_BYTES, Long.MAX_VALUE, Integer.MAX_VALUE);
         overwriteAll(0, limits);

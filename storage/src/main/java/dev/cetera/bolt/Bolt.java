@@ -485,6 +485,7 @@ public final class Bolt implements Closeable {
                 closed = true;
                 olderVersions.forEach(version -> version.setHeldPages(0));
                 newestVersion.release();
+                file.markDatabaseClosed();
                 file.release();
             }
         } finally {

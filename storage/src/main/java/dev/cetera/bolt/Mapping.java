@@ -57,6 +57,10 @@ final class Mapping {
         return segment;
     }
 
+    boolean isDatabaseClosed() {
+        return file.databaseClosed;
+    }
+
     Mapping retain() {
         refCount.incrementAndGet();
         return this;
@@ -73,9 +77,14 @@ final class Mapping {
     static final class OpenFile {
         private final DiskFile file;
         private final AtomicInteger refCount = new AtomicInteger(1);
+        private volatile boolean databaseClosed;
 
         OpenFile(DiskFile file) {
             this.file = file;
+        }
+
+        void markDatabaseClosed() {
+            databaseClosed = true;
         }
 
         DiskFile file() {

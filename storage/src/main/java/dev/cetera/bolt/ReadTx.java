@@ -128,6 +128,11 @@ public final class ReadTx implements Tx, Closeable {
         return version.heldBytes();
     }
 
+    /// Returns whether the [Bolt] is closed, so that only its readers keep the file open.
+    public boolean isDatabaseClosed() {
+        return version.mapping().isDatabaseClosed();
+    }
+
     /// Returns the path under which the file was opened.
     public Path path() {
         return version.pages().file();

@@ -74,6 +74,7 @@ public final class GrpcProxy implements AutoCloseable {
             var metrics = new GrpcProxyMetrics();
             var security = security(flags, listenAddress);
             var members = new MemberConnections(flags, endpoints, maxSendBytes(flags), eventLoops.heapPool());
+            eventLoops.unsentBudget().addViewDemand(members.spool::isShortOfSpace);
             shutdownSteps.push(members::close);
             var namespace = new Namespace(ByteString.copyFromUtf8(flags.get(ProxySetting.NAMESPACE)));
             var advertisedUrl = flags.get(ProxySetting.ADVERTISE_CLIENT_URL);

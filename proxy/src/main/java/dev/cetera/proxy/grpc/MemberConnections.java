@@ -54,6 +54,7 @@ final class MemberConnections implements AutoCloseable {
             Set.of(Refusal.PERMISSION_DENIED.text(), Refusal.USER_EMPTY.text());
 
     final Upstream upstream;
+    final Spool spool;
 
     private final RawClient client;
     private final boolean encrypted;
@@ -72,6 +73,7 @@ final class MemberConnections implements AutoCloseable {
         encrypted = tls != null
                 || endpoints.stream()
                         .allMatch(endpoint -> EndpointAddress.parse(endpoint).secure());
+        spool = Spool.create(maxReceiveBytes, heapPool);
         client = new RawClient(
                 new TransportConfig(
                         endpoints.stream().map(EndpointAddress::parse).toList(),
@@ -91,7 +93,7 @@ final class MemberConnections implements AutoCloseable {
                         callbackPool,
                         Map::of,
                         (_, _, _, _, _) -> {}),
-                Spool.create(maxReceiveBytes, heapPool));
+                spool);
         upstream = new Upstream(client);
         var syncInterval = flags.get(ProxySetting.ENDPOINTS_AUTO_SYNC_INTERVAL);
         if (syncInterval.isPositive()) {

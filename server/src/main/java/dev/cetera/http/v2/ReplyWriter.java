@@ -52,6 +52,7 @@ final class ReplyWriter {
         this.streamBudget = streamBudget;
         this.headBytes = headBytes;
         var account = SendBufferMeter.accountOf(ctx.channel());
+        account.markUncountedViews(); // a body keeps nodes and events that the v2 store has replaced
         this.startPermit = new SendPermit(account, SendPermit.Kind.STREAM);
         this.chunkPermit = new SendPermit(account, SendPermit.Kind.CHUNK);
     }

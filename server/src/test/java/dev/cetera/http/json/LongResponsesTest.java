@@ -175,6 +175,7 @@ final class LongResponsesTest {
     @Test
     void stalledReaderStopsTheRangeAndIsDisconnected() throws Exception {
         try (var fixture = new GatewayServer(300)) {
+            fixture.server.demandViews();
             var values = new LazyValues(100_000, 1_000);
             fixture.server.node.streamedRange = values;
             try (var socket = fixture.sendRangeWithoutReading()) {

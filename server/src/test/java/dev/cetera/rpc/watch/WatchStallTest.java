@@ -63,6 +63,7 @@ class WatchStallTest {
     @Test
     void pausedClientKeepsItsWatchWhileNoOtherNeedsItsMemory() throws Exception {
         try (var server = WatchTestServer.startWithShortReadTimeout()) {
+            server.server.demandViews();
             var client = server.openWithoutReading();
             client.create(watchAllKeys());
             client.requestOne();
@@ -158,6 +159,7 @@ class WatchStallTest {
     @Test
     void aClientThatStallsInALargeRevisionIsResetAndReleasesTheStore() throws Exception {
         try (var server = WatchTestServer.startWithShortReadTimeout()) {
+            server.server.demandViews();
             var stalledClient = server.openWithoutReading();
             deleteLargeRange(server, watchAllKeys(), stalledClient);
             await(

@@ -47,6 +47,9 @@ public final class Spool implements MessageSpool {
     private final WarningLimit fallbackWarnings = new WarningLimit(1, 10);
     private final WarningLimit refusalWarnings = new WarningLimit(1, 10);
 
+    /// Whether a response has been refused since the last release.
+    private volatile boolean hasRefused;
+
     /// Creates an empty file that has no name.
     interface FileFactory {
         FileChannel create() throws IOException;
@@ -105,6 +108,11 @@ public final class Spool implements MessageSpool {
         return spooled;
     }
 
+    /// Returns whether further responses may need the space of those that clients do not read.
+    public boolean isShortOfSpace() {
+        return hasRefused || heapBytes.get() > 0 || fileBytes.get() > MAX_FILE_BYTES / 2;
+    }
+
     /// Creates a file, which counts until [#releaseFile].
     FileChannel openFile(int bytes) throws IOException {
         if (fileBytes.get() + bytes > MAX_FILE_BYTES) {
@@ -117,6 +125,7 @@ public final class Spool implements MessageSpool {
 
     void releaseFile(FileChannel file, int bytes) {
         fileBytes.addAndGet(-bytes);
+        hasRefused = false;
         try {
             file.close();
         } catch (IOException e) {
@@ -130,6 +139,7 @@ public final class Spool implements MessageSpool {
     ByteBuffer allocateHeap(int bytes, IOException fileFailure) throws IOException {
         if (!heapShare.allows(heapBytes.addAndGet(bytes))) {
             releaseHeap(bytes);
+            hasRefused = true;
             warn(refusalWarnings, "refusing it for lack of memory", bytes, fileFailure);
             throw new IOException("neither the proxy's temporary directory nor its heap has space", fileFailure);
         }
@@ -139,6 +149,7 @@ public final class Spool implements MessageSpool {
 
     void releaseHeap(int bytes) {
         heapBytes.addAndGet(-bytes);
+        hasRefused = false;
     }
 
     private static void warn(WarningLimit limit, String result, int bytes, IOException cause) {

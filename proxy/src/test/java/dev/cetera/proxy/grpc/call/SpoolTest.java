@@ -80,7 +80,9 @@ class SpoolTest {
         var spool = new Spool(Long.MAX_VALUE, READ_ONLY, HeapShare.fixed(150));
         var first = spool(spool, new byte[100]);
         assertThatIOException().isThrownBy(() -> spool(spool, new byte[100]));
+        assertThat(spool.isShortOfSpace()).isTrue();
         first.release();
+        assertThat(spool.isShortOfSpace()).isFalse();
         assertThat(spool(spool, new byte[150]).size()).isEqualTo(150);
     }
 
