@@ -75,6 +75,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// A map-backed [Node] for testing services and HTTP endpoints. Like a real member, it completes callbacks on another
@@ -92,7 +93,7 @@ public final class FakeNode implements Node, AutoCloseable {
 
     private static final ByteString OPEN_END = ByteString.copyFrom(new byte[1]);
 
-    private final ExecutorService responseExecutor = Executors.newSingleThreadExecutor();
+    private final ExecutorService responseExecutor;
     private final TreeMap<ByteString, KeyValue> keys = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
     private final TreeMap<Long, Long> leases = new TreeMap<>();
     private long revision = 1;
@@ -123,6 +124,18 @@ public final class FakeNode implements Node, AutoCloseable {
     public volatile boolean unresponsive;
     /// If not null, collects the renewals for the test to complete.
     public volatile @Nullable List<Callback<LeaseKeepAliveResponse>> heldRenewals;
+
+    /// Returns the streamed key-values of a range, or null to read the map.
+    public volatile Function<RangeRequest, @Nullable StreamedRange> rangeSource = _ -> streamedRange;
+
+    public FakeNode() {
+        this(Executors.newSingleThreadExecutor());
+    }
+
+    /// @param responseExecutor completes the callbacks, and is closed with the node
+    public FakeNode(ExecutorService responseExecutor) {
+        this.responseExecutor = responseExecutor;
+    }
 
     @Override
     public void close() {
@@ -251,7 +264,7 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     private RawRangeResponse readRange(RangeRequest request) {
-        var stream = streamedRange;
+        var stream = rangeSource.apply(request);
         if (stream != null) {
             return new RawRangeResponse(revision, List.of(), stream, false, stream.kvCount());
         }
