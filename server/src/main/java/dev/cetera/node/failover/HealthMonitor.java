@@ -200,16 +200,19 @@ final class HealthMonitor {
         return List.copyOf(stalled);
     }
 
+    private boolean isUnreliable() {
+        return wal.isTooSlow() || backend.isTooSlow() || backend.staysFull();
+    }
+
     private List<Long> unreliableMembers() {
-        boolean isUnreliable = wal.isTooSlow() || backend.isTooSlow() || backend.staysFull();
         return Stream.concat(
                         links.peers().stream().filter(links::acknowledgesLate),
-                        isUnreliable ? Stream.of(self) : Stream.empty())
+                        isUnreliable() ? Stream.of(self) : Stream.empty())
                 .toList();
     }
 
     boolean hasSlowDisk() {
-        return wal.isSlow() || backend.isTooSlow() || (hasStalledDisk() && !backend.isDiskFull());
+        return wal.isSlow() || wal.isTooSlow() || backend.isTooSlow() || (hasStalledDisk() && !backend.isDiskFull());
     }
 
     // Results
@@ -236,7 +239,7 @@ final class HealthMonitor {
                 verdict(backend.commitTicks(), thresholds.dead()),
                 isCutOff || isCommitBlocked ? Verdict.FAIL : verdict(backend.stalledTicks(), thresholds.hung()),
                 durability(),
-                (unreliable.contains(self) && redundancy.isWithdrawnForDisk(raft))
+                (isUnreliable() && redundancy.isWithdrawnForDisk(raft))
                         || (!cutLinks.isEmpty() && redundancy.isWithdrawnForLinks(raft)),
                 hasStalledDisk(),
                 List.copyOf(faults),
@@ -260,6 +263,7 @@ final class HealthMonitor {
                 canLead,
                 isBlocked,
                 isServing && isReady,
+                isUnreliable(),
                 links.heard(),
                 links.connected(),
                 observedStalls());

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// @param canLead whether it would serve promptly as the leader
 /// @param isCommitBlocked whether it is a leader that can commit nothing
 /// @param isReady whether it assesses itself as ready; always false from older builds
+/// @param isUnreliable whether one of its disks is too slow or stays full
 /// @param heard the peers from which it receives messages
 /// @param connected those of them that also receive its own
 /// @param stalled the members that it has itself observed to make no entries durable
@@ -23,6 +24,7 @@ record HealthReport(
         boolean canLead,
         boolean isCommitBlocked,
         boolean isReady,
+        boolean isUnreliable,
         List<Long> heard,
         List<Long> connected,
         List<Long> stalled) {
@@ -33,6 +35,7 @@ record HealthReport(
     private static final int CAN_LEAD = 2;
     private static final int COMMIT_BLOCKED = 4;
     private static final int READY = 8;
+    private static final int UNRELIABLE = 16;
 
     /// Returns whether the sender of this report is connected to all other `members`.
     boolean reaches(long sender, List<Long> members) {
@@ -44,7 +47,8 @@ record HealthReport(
         out.put((byte) ((isServing ? SERVING : 0)
                 | (canLead ? CAN_LEAD : 0)
                 | (isCommitBlocked ? COMMIT_BLOCKED : 0)
-                | (isReady ? READY : 0)));
+                | (isReady ? READY : 0)
+                | (isUnreliable ? UNRELIABLE : 0)));
         for (var ids : List.of(heard, connected, stalled)) {
             out.put((byte) ids.size());
             ids.forEach(out::putLong);
@@ -62,6 +66,7 @@ record HealthReport(
                     (flags & CAN_LEAD) != 0,
                     (flags & COMMIT_BLOCKED) != 0,
                     (flags & READY) != 0,
+                    (flags & UNRELIABLE) != 0,
                     readIds(in),
                     readIds(in),
                     in.hasRemaining() ? readIds(in) : List.of());

@@ -6,11 +6,13 @@ final class OverdueSyncs {
     private final int limitTicks;
     private final Thresholds thresholds;
     private long syncTicks;
-    private long lastSyncTicks;
     private long idleTicks;
 
-    /// The consecutive overdue syncs, possibly including the pending one, and their total duration.
+    /// The consecutive overdue syncs, possibly including the pending one.
     private long count;
+
+    /// The ticks from the start of the first of them until now, and until a sync was last pending.
+    private long elapsedTicks;
 
     private long totalTicks;
 
@@ -24,19 +26,19 @@ final class OverdueSyncs {
     /// @param hasCompleted whether a sync has completed since the last tick
     void tick(boolean isPending, boolean hasCompleted) {
         idleTicks = isPending ? 0 : idleTicks + 1;
-        if (hasCompleted) {
-            lastSyncTicks = syncTicks;
+        // Nothing would show that an idle disk has recovered.
+        if ((hasCompleted && syncTicks <= limitTicks) || idleTicks > 2L * thresholds.hung()) {
+            count = 0;
+            elapsedTicks = 0;
         }
         if (hasCompleted || !isPending) {
             syncTicks = 0;
         }
-        // Nothing would show that an idle disk has recovered.
-        if ((hasCompleted && lastSyncTicks <= limitTicks) || idleTicks > Math.min(lastSyncTicks, thresholds.hung())) {
-            count = 0;
-            totalTicks = 0;
+        if (isPending || count > 0) {
+            elapsedTicks++;
         }
         if (isPending) {
-            totalTicks++;
+            totalTicks = elapsedTicks;
             count += syncTicks++ == limitTicks ? 1 : 0;
         }
     }

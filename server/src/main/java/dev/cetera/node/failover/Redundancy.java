@@ -15,15 +15,21 @@ final class Redundancy {
         this.links = links;
     }
 
-    /// Returns whether this member is withdrawn for a disk that is too slow or full. A leader stays ready, as in
-    /// etcd, unless all its followers are: with equal disks, none would be left.
+    /// Returns whether this member is withdrawn for a disk that is too slow or full. If the leader has such a disk
+    /// too, one member is enough, preferably the follower with the highest ID.
     boolean isWithdrawnForDisk(Raft raft) {
         var followers = followers(raft);
-        return raft.status().role() != Role.LEADER
-                || (!followers.isEmpty()
-                        && followers.stream()
-                                .map(links::report)
-                                .allMatch(report -> report != null && report.isReady()));
+        if (raft.status().role() == Role.LEADER) {
+            return !followers.isEmpty()
+                    && followers.stream().map(links::report).allMatch(report -> report != null && report.isReady());
+        }
+        var leaderReport = links.report(raft.status().leader());
+        return leaderReport == null
+                || !leaderReport.isUnreliable()
+                || followers.stream()
+                        .filter(id -> id > self)
+                        .map(links::report)
+                        .noneMatch(report -> report != null && report.isUnreliable());
     }
 
     /// Returns whether this member is withdrawn because only the leader reaches all voters, or because its
@@ -45,7 +51,9 @@ final class Redundancy {
                 followers.stream().filter(leaderReport.connected()::contains).toList();
         return reporting.stream().filter(id -> id != self).allMatch(id -> {
             var report = links.report(id);
-            return report != null && report.reaches(id, reporting) ? !(report.canLead() && hasSpareLink) : id < self;
+            boolean reachesAll = report != null && report.reaches(id, reporting);
+            boolean canLead = report != null && report.canLead();
+            return reachesAll ? !(canLead && hasSpareLink) : id < self;
         });
     }
 

@@ -16,11 +16,12 @@ class OverdueSyncsTest {
         "60 -30 60, true",
         "60 60 0, false",
         "60 60 5 60, false",
-        "60 60 -61, false",
+        "60 60 -141, false",
+        "20 20 -60, false",
         "10 10 10 10 10 10 10 10, false",
-        "20 -30 20 -30 20 -30 20, false"
+        "20 -50 20, true"
     })
-    void onlyConsecutiveOverdueSyncsOfABusyDiskCount(String history, boolean isLasting) {
+    void onlyConsecutiveOverdueSyncsCount(String history, boolean isLasting) {
         var syncs = new OverdueSyncs(10, new Thresholds(2, 6, 4, 8, 10, 50, 100, 70, 280));
         for (var step : history.split(" ", -1)) {
             int ticks = Integer.parseInt(step);

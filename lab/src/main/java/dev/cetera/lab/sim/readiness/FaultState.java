@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 ///
 /// @param faults at most one for each link and disk
 /// @param seed selects the release, the first leader and the order of events
-public record FaultState(int voters, int learners, List<Fault> faults, boolean hasWrites, long seed) {
+public record FaultState(int voters, int learners, List<Fault> faults, Load load, long seed) {
     /// The fault of one link or disk.
     public sealed interface Fault {}
 
@@ -17,6 +17,14 @@ public record FaultState(int voters, int learners, List<Fault> faults, boolean h
     public record Wal(int member, DiskCondition condition) implements Fault {}
 
     public record Backend(int member, DiskCondition condition) implements Fault {}
+
+    public enum Load {
+        IDLE,
+        /// A write every five seconds.
+        SPARSE,
+        /// Five writes a second.
+        STEADY
+    }
 
     public enum LinkCondition {
         /// A round trip takes 200 ms more.
@@ -41,7 +49,7 @@ public record FaultState(int voters, int learners, List<Fault> faults, boolean h
 
     /// Returns whether a faulty disk gets no client's write, so that neither Cetera nor etcd can observe it.
     boolean hasUnobservableDisk() {
-        return !hasWrites && faults.stream().anyMatch(fault -> !(fault instanceof Link));
+        return load == Load.IDLE && faults.stream().anyMatch(fault -> !(fault instanceof Link));
     }
 
     /// Returns whether all voters of etcd would be ready, and any could stop.

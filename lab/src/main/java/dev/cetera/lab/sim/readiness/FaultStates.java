@@ -38,8 +38,9 @@ public final class FaultStates {
         }
         var states = new ArrayList<FaultState>();
         for (var faults : combinations) {
-            states.add(new FaultState(3, 0, faults, true, states.size()));
-            states.add(new FaultState(3, 0, faults, false, states.size()));
+            for (var load : FaultState.Load.values()) {
+                states.add(new FaultState(3, 0, faults, load, states.size()));
+            }
         }
         return states;
     }
@@ -54,7 +55,8 @@ public final class FaultStates {
         var faults = components.subList(0, 1 + random.nextInt(5)).stream()
                 .map(component -> component.get(random.nextInt(component.size())))
                 .toList();
-        return new FaultState(voters, learners, faults, random.nextInt(4) != 0, seed);
+        return new FaultState(
+                voters, learners, faults, random.nextInt(4) != 0 ? FaultState.Load.STEADY : FaultState.Load.IDLE, seed);
     }
 
     private static List<List<Fault>> components(int members) {

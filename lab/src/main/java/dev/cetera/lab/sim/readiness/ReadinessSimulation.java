@@ -36,7 +36,6 @@ public final class ReadinessSimulation {
     /// The timeout of kubeadm's probes.
     private static final long PROBE_TIMEOUT = 15 * EventQueue.SECOND;
 
-    private static final long WRITE_INTERVAL = 200 * EventQueue.MILLISECOND;
     private static final Metrics METRICS = new Metrics(Metrics.Detail.BASIC);
     private static final Request READYZ =
             new Request("GET", "/readyz", "", EmptyHttpHeaders.INSTANCE, ByteString.EMPTY);
@@ -74,7 +73,7 @@ public final class ReadinessSimulation {
     private boolean run(int victim) throws Exception {
         cluster.start();
         cluster.injectFaults();
-        if (state.hasWrites()) {
+        if (state.load() != FaultState.Load.IDLE) {
             writePeriodically(0);
         }
         cluster.runFor(SETTLE_TIME / 2);
@@ -117,7 +116,8 @@ public final class ReadinessSimulation {
 
     private void writePeriodically(int count) {
         write(cluster.voters().get(count % state.voters()));
-        cluster.eventQueue.schedule(WRITE_INTERVAL, () -> writePeriodically(count + 1));
+        long intervalMillis = state.load() == FaultState.Load.SPARSE ? 5_000 : 200;
+        cluster.eventQueue.schedule(intervalMillis * EventQueue.MILLISECOND, () -> writePeriodically(count + 1));
     }
 
     private int highestTolerance() throws Exception {
