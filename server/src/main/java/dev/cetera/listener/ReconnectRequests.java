@@ -58,7 +58,7 @@ final class ReconnectRequests {
         for (int i = 0; i < MAX_PER_TICK && !round.isEmpty(); i++) {
             var connection = grpcConnections.find(round.remove());
             if (connection != null) {
-                GoAwayGate.request(connection, () -> isActive);
+                GoAwayGate.request(connection, () -> isActive && canReconnect(connection));
             }
         }
     }
