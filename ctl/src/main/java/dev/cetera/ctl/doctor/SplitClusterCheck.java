@@ -24,10 +24,14 @@ final class SplitClusterCheck {
         states.stream()
                 .filter(state -> state.metrics().value("cetera_split_peers").orElse(0) > 0)
                 .findFirst()
-                .ifPresent(state -> report(
+                .ifPresent(state -> findings.add(
+                        Severity.UNSAFE,
+                        Check.SPLIT_CLUSTER,
+                        Findings.CLUSTER,
                         "a recovery has split the member at " + state.endpoint()
                                 + " from a peer that has run since, so each may hold writes that the other lacks; its log names that peer",
-                        findings));
+                        "# Keep the removed members off, and save their writes: see \"Two clusters\" in docs/operations.md.\n"
+                                + "# This report ends ten minutes after their last call."));
     }
 
     private static boolean excludes(MemberState state, MemberState other) {

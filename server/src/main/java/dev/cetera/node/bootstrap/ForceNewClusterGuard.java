@@ -14,6 +14,7 @@ import dev.cetera.raft.RecoveredState;
 import dev.cetera.wal.Wal;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 
 /// Ignores a `--force-new-cluster` that was left in the flags after a recovery, where it would remove the members that
@@ -26,7 +27,8 @@ import java.util.List;
 final class ForceNewClusterGuard {
     private static final Log LOG = Log.of("etcdserver");
 
-    /// How many election timeouts to wait for the other members. After an outage they may start later than this one.
+    /// How many election timeouts to wait for the other members. After an outage they may start later than this
+    /// one.
     private static final int WAIT_ELECTION_TIMEOUTS = 10;
 
     private final Disk disk;
@@ -51,8 +53,12 @@ final class ForceNewClusterGuard {
 
     /// Returns whether this restart should remove the other members.
     boolean shouldForce(Wal.Metadata metadata, RecoveredState recovered, StateMachine machine) throws IOException {
-        if (!hasFlag(config) || !disk.exists(marker)) {
-            return hasFlag(config);
+        if (!hasFlag(config)) {
+            return false;
+        }
+        if (!disk.exists(marker)) {
+            requireNotRemoved(metadata, ForceNewCluster.membersAtEndOfLog(recovered, machine));
+            return true;
         }
         // A member has nothing to recover before its log has reached its own addition, or its first election.
         var members = ForceNewCluster.membersAtEndOfLog(recovered, machine);
@@ -67,6 +73,29 @@ final class ForceNewClusterGuard {
                 "ignoring --force-new-cluster, because the directory is new or its previous start had the flag too,"
                         + " and the cluster needs no recovery; remove the flag. To remove the other members nevertheless, stop them first");
         return false;
+    }
+
+    /// Refuses to become a second cluster beside a peer that has removed this member; etcd exits in that case. A
+    /// copy on other peer URLs may start, so that its writes can be saved.
+    private void requireNotRemoved(Wal.Metadata metadata, List<Member> members) throws StartException {
+        if (members.stream()
+                .noneMatch(member -> member.id() == metadata.nodeId()
+                        && !Collections.disjoint(member.peerUrls(), config.peerUrls()))) {
+            return;
+        }
+        var remote = new RemoteCluster(environment.peers());
+        for (var peer : members) {
+            if (peer.id() != metadata.nodeId()
+                    && remote.fetchCluster(peer.peerUrls(), config.electionNanos())
+                            instanceof RemoteCluster.Found(var view)
+                    && view.clusterId() == metadata.clusterId()
+                    && view.members().stream().anyMatch(member -> member.id() == peer.id())
+                    && view.members().stream().noneMatch(member -> member.id() == metadata.nodeId())) {
+                throw new StartException(
+                        "--force-new-cluster would create a second cluster: member " + MemberId.text(peer.id())
+                                + " runs without this one. Stop that member first, or add this one to it with an empty directory");
+            }
+        }
     }
 
     /// Records whether this start has the flag. Called after the recovery is durable, so that an interrupted one is

@@ -1,6 +1,7 @@
 package dev.cetera.node.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.cluster.MemberId;
 import dev.cetera.config.Clustering;
@@ -80,6 +81,9 @@ class RemovalNoticesTest {
         cluster.awaitReady();
         follower.engine().receiver().removed(formerId);
         assertThat(follower.removalCount).isZero();
+
+        leader.config = leader.config.withClustering(follower.config.clustering());
+        assertThatThrownBy(leader::start).hasMessageContaining("would create a second cluster");
 
         follower.stop();
         follower.config = config;
