@@ -48,6 +48,7 @@ public final class DiskConditions {
     }
 
     /// Starts the next batch of a stage, unless one is in progress.
+    @SuppressWarnings("EnumOrdinal") // the engine lists its loops in the order of the stages
     void startBatch(Stage stage) throws Exception {
         if (batches.containsKey(stage)
                 || !host.engine().loops().get(stage.ordinal()).hasQueuedItems()) {
