@@ -10,10 +10,13 @@ public final class SendPermit {
     public enum Kind {
         /// A whole message.
         MESSAGE,
-        /// The start of a streamed response. It covers the first chunks, until it is known how fast the client reads.
+        /// The start of a streamed response. It covers the first chunks, until it is known how fast the client
+        /// reads.
         STREAM,
         /// A chunk of a response that has started.
-        CHUNK
+        CHUNK,
+        /// A chunk that is a message of its own, which the client may leave unread while it makes other calls.
+        STREAM_MESSAGE
     }
 
     private enum State {

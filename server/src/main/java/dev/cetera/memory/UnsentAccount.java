@@ -100,16 +100,16 @@ public final class UnsentAccount {
         }
     }
 
-    /// Adjusts the bytes that grpc-java buffers for calls that limit their own responses. Unlike [#responseBytes], they
-    /// keep no other call from starting.
+    /// Adjusts the bytes that grpc-java buffers for calls that limit their own responses. Unlike [#responseBytes],
+    /// they keep no other call from starting.
     public synchronized void addPacedBytes(int deltaBytes) {
         pacedBytes += deltaBytes;
         charge(0);
         requestSample.run();
     }
 
-    /// Adjusts the other bytes that wait for the client outside the socket, such as chunks. Their holder must not need
-    /// a permit to send them, or holders could wait for each other.
+    /// Adjusts the other bytes that wait for the client outside the socket, such as chunks. Their holder must not
+    /// need a permit to send them, or holders could wait for each other.
     public void addHeldBytes(long deltaBytes) {
         if (deltaBytes != 0) {
             charge(deltaBytes);
@@ -142,11 +142,16 @@ public final class UnsentAccount {
     }
 
     synchronized boolean hasReserved(SendPermit permit) {
-        return permit.kind == SendPermit.Kind.CHUNK && permittedBytes + unsentBytes() + permit.bytes() <= reservedBytes;
+        boolean isChunk = permit.kind == SendPermit.Kind.CHUNK || permit.kind == SendPermit.Kind.STREAM_MESSAGE;
+        return isChunk && permittedBytes + unsentBytes() + permit.bytes() <= reservedBytes;
     }
 
     synchronized Pace paceFor(SendPermit permit) {
         if (isSlow() || chargedBytes >= MAX_FAST_BYTES) {
+            if (permit.kind != SendPermit.Kind.STREAM_MESSAGE
+                    && pacedBytes > STREAMING_BYTES + heldBytes + socketBytes) {
+                return Pace.BESIDE_STREAMS;
+            }
             return permit.bytes() > 2 * STREAMING_BYTES ? Pace.SLOW_LARGE : Pace.SLOW;
         }
         return deliveredBytes >= STREAMING_BYTES || permittedBytes + unsentBytes() + permit.bytes() <= MEDIUM_BYTES

@@ -34,13 +34,18 @@ public final class UnsentBudget {
     /// What the calls with permits may hold even if the heap pool is empty.
     private static final long MIN_CALL_BYTES = 1 << 20;
 
-    /// How a client reads. A faster one gets permits up to a higher usage, so that it does not wait for slower ones.
+    /// How a client reads. A faster one gets permits up to a higher usage, so that it does not wait for slower
+    /// ones.
     public enum Pace {
         /// It has received too little to show that it reads.
         UNKNOWN(1.5),
         SLOW(1),
-        /// It is slow, and its next chunk is a large value. Such a turn is long, and must not delay the short ones.
+        /// It is slow, and its next chunk is a large value. Such a turn is long, and must not delay the short
+        /// ones.
         SLOW_LARGE(0.75),
+        /// It looks slow because of unread streams, which may wait for this call. They must not share its
+        /// limit.
+        BESIDE_STREAMS(1.5),
         FAST(2);
 
         private final double usageFactor;
@@ -207,6 +212,10 @@ public final class UnsentBudget {
         var waiting = queues.keySet().stream()
                 .filter(pace -> !waiters(pace).isEmpty())
                 .toList();
-        return waiting.stream().allMatch(this::isFullFor) ? null : waiting.getFirst();
+        boolean isShared = waiting.stream().anyMatch(pace -> pace != Pace.BESIDE_STREAMS && !isFullFor(pace));
+        return waiting.stream()
+                .filter(pace -> isShared || !isFullFor(pace))
+                .findFirst()
+                .orElse(null);
     }
 }

@@ -168,6 +168,18 @@ final class ReaderMixTest {
         });
     }
 
+    @Test
+    void streamsThatFillTheBudgetDelayNoLargeReadOfTheirClient() throws Exception {
+        run(BUDGET, member -> {
+            var connection = member.connect(GRPC_GO);
+            var streams = repeat(50, () -> connection.list(STREAM, 3, 1_000_000).readAt(0));
+            member.runFor(2);
+            assertComplete(member, 5, repeat(50, () -> connection.list(RANGE, 1, 1_000_000)));
+            streams.forEach(stream -> stream.readAt(UNLIMITED));
+            assertComplete(member, 15, streams);
+        });
+    }
+
     /// Each stream reopens its window only every 21 s, so it would be ended if the streams filled the budget.
     @ParameterizedTest
     @ValueSource(longs = {BUDGET, SMALL_BUDGET})

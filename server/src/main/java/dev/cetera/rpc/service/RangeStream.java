@@ -143,7 +143,8 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
         Exchange(ServerCall<InputStream, Chunk> call, Metadata headers) {
             super(call, RangeRequest.parser(), limits.maxMessageBytes());
             this.headers = headers;
-            this.chunkPermit = new SendPermit(ChunkedResponseSink.account(call.getAttributes()), SendPermit.Kind.CHUNK);
+            this.chunkPermit =
+                    new SendPermit(ChunkedResponseSink.account(call.getAttributes()), SendPermit.Kind.STREAM_MESSAGE);
             ChunkedResponseSink.markTransferring(call);
         }
 
