@@ -235,7 +235,7 @@ final class DiskMember implements NodeFactory.RunningMember {
         // The dispatcher cannot see that the HTTP/2 window of a gateway watch has stalled.
         return watches.dispatcher().waiterCount() > 0
                 || engine.sortMemory().hasWaiters()
-                || engine.machine().store().pins().holdReplacedBackend();
+                || engine.machine().store().pins().holdMuchDiskSpace();
     }
 
     @Override

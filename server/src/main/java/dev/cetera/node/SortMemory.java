@@ -35,6 +35,9 @@ public final class SortMemory {
     private final long timeoutNanos;
     private final RefusalLog refusals;
 
+    /// Until when a refusal counts as a waiter, because its caller may try again.
+    private volatile long demandEndNanos;
+
     @GuardedBy("this")
     private final ArrayDeque<Waiter> waiters = new ArrayDeque<>();
 
@@ -50,6 +53,7 @@ public final class SortMemory {
         this.budget = budget;
         this.maxBytes = maxBytes;
         this.time = time;
+        this.demandEndNanos = time.nanos();
         this.timeoutNanos = timeoutNanos;
         this.refusals = new RefusalLog(
                 "sorted ranges and lease keys for etcd members",
@@ -90,6 +94,7 @@ public final class SortMemory {
         }
         var grant = reserve(bytes);
         if (grant == null) {
+            demandEndNanos = time.nanos() + timeoutNanos;
             refusals.recordRefusal(budget.reservedBytes() + bytes, budget.limitBytes());
         }
         return grant;
@@ -173,7 +178,7 @@ public final class SortMemory {
     }
 
     public synchronized boolean hasWaiters() {
-        return !waiters.isEmpty();
+        return !waiters.isEmpty() || time.nanos() - demandEndNanos < 0;
     }
 
     public long limitBytes() {

@@ -45,7 +45,7 @@ public final class ReadPins {
     /// The heap that readers held after the last check.
     private volatile long heldHeapBytes;
 
-    private volatile boolean holdReplacedBackend;
+    private volatile boolean holdMuchDiskSpace;
 
     ReadPins(Store store, Backend backend) {
         this.store = store;
@@ -77,9 +77,10 @@ public final class ReadPins {
         return List.copyOf(pins);
     }
 
-    /// Returns whether a reader, at the last check, kept a file that a defragmentation or a snapshot has replaced.
-    public boolean holdReplacedBackend() {
-        return holdReplacedBackend;
+    /// Returns whether readers, at the last check, kept a replaced backend file, or over 60% of the pages in use.
+    /// One reader keeps half of them once all keys have been rewritten.
+    public boolean holdMuchDiskSpace() {
+        return holdMuchDiskSpace;
     }
 
     /// Evicts readers until the others are within the limits. Must be called around commits and index maintenance.
@@ -142,7 +143,7 @@ public final class ReadPins {
                         view != null && dropsTail ? view.withoutTail() : view));
             }
         }
-        holdReplacedBackend = isAnyReplaced;
+        holdMuchDiskSpace = isAnyReplaced || pageBytes(usages) > checkedSizeInUse / 5 * 3;
         return usages;
     }
 
@@ -183,7 +184,8 @@ public final class ReadPins {
         return byCommit.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    /// Returns the views from the oldest to the latest. What a view shares with any later one, it shares with the next.
+    /// Returns the views from the oldest to the latest. What a view shares with any later one, it shares with the
+    /// next.
     private static List<View> views(List<Usage> readers, View latest) {
         var views = new ArrayList<View>();
         for (var reader : readers) {

@@ -67,13 +67,23 @@ class ReadPinsTest {
         overwriteAll(0, UNLIMITED);
         var list = openList();
         overwriteAll(1, UNLIMITED);
-        assertThat(store.pins().holdReplacedBackend()).isFalse();
+        assertThat(store.pins().holdMuchDiskSpace()).isFalse();
         fixture.backend.defragment();
         assertThat(store.pins().enforce(UNLIMITED)).isEmpty();
-        assertThat(store.pins().holdReplacedBackend()).isTrue();
+        assertThat(store.pins().holdMuchDiskSpace()).isTrue();
         assertLists(list, 0);
         assertThat(store.pins().enforce(UNLIMITED)).isEmpty();
-        assertThat(store.pins().holdReplacedBackend()).isFalse();
+        assertThat(store.pins().holdMuchDiskSpace()).isFalse();
+    }
+
+    @Test
+    void readersOfSeveralOldCopiesAreReported() throws IOException {
+        for (int round = 0; round < 4; round++) {
+            overwriteAll(round, UNLIMITED);
+            var _ = openList();
+        }
+        overwriteAll(4, UNLIMITED);
+        assertThat(store.pins().holdMuchDiskSpace()).isTrue();
     }
 
     @Test
