@@ -40,6 +40,7 @@ final class LeasingSession {
     private final Namespace namespace;
     private final KeepAlive lease;
     private final LeaseCache cache;
+    private final Duration ttl;
     private final InvalidationListener invalidation = new InvalidationListener();
     private final AtomicBoolean ended = new AtomicBoolean();
     private final CompletableFuture<@Nullable Void> endFuture = new CompletableFuture<>();
@@ -49,6 +50,7 @@ final class LeasingSession {
     private LeasingSession(Client client, Namespace namespace, LeasingOption option, Lease.GrantResponse grant) {
         this.client = client;
         this.namespace = namespace;
+        this.ttl = option.ttl();
         this.lease = client.lease().keepAlive(grant, invalidation, Runnable::run);
         this.cache = new LeaseCache(option.mostKeys(), lease::isAlive, System::nanoTime);
     }
@@ -116,15 +118,28 @@ final class LeasingSession {
             handle.close();
         }
         lease.close();
+        revoke(System.nanoTime());
+        endFuture.complete(null);
+    }
+
+    /// Retries for a TTL, because writers wait for the leasing keys.
+    private void revoke(long startNanos) {
         var unused = client.lease()
                 .within(REQUEST_TIMEOUT)
                 .async()
                 .revoke(lease.leaseId())
-                .whenComplete((response, failure) -> revocationFuture.complete(null));
-        endFuture.complete(null);
+                .whenComplete((response, failure) -> {
+                    revocationFuture.complete(null);
+                    if (failure instanceof EtcdException cause
+                            && cause.mayPass()
+                            && !client.isClosed()
+                            && Duration.ofNanos(System.nanoTime() - startNanos).compareTo(ttl) < 0) {
+                        client.later(() -> revoke(startNanos), RETRY_DELAY);
+                    }
+                });
     }
 
-    /// Returns a future that completes when the revocation of the lease has succeeded or failed.
+    /// Returns a future that completes when the first attempt to revoke the lease has succeeded or failed.
     CompletableFuture<@Nullable Void> revocationFuture() {
         return revocationFuture;
     }
