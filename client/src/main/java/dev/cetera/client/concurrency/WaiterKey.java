@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 
 /// A waiter's place in the queue of a lock, election or barrier: a key of this session, numbered by its create
 /// revision. A waiter's turn comes when no key precedes its own. Revisions increase, so the number is a fencing token:
@@ -87,8 +88,9 @@ final class WaiterKey {
         return create(deadline, prefix, KeyRange.prefix(prefix), value);
     }
 
-    /// Creates or claims the key, and acquires the lock if the key is first. The comparison keeps an abandoned attempt
-    /// from overwriting a later value. If such an attempt was applied first, the key has to be claimed again.
+    /// Creates or claims the key, and acquires the lock if the key is first. The comparison keeps an abandoned
+    /// attempt from overwriting a later value. If such an attempt was applied first, the key has to be claimed
+    /// again.
     ///
     /// @throws ClientException if this key was lost
     private void write(SessionDeadline deadline) {
@@ -138,8 +140,8 @@ final class WaiterKey {
         return session.isOwnLeaseAlive() && lease.isAlive();
     }
 
-    /// Returns a condition that holds while the store has the key with the write that acquired the lock. It compares
-    /// the version after a claim, because proclamations change the key further.
+    /// Returns a condition that holds while the store has the key with the write that acquired the lock. It
+    /// compares the version after a claim, because proclamations change the key further.
     Compare guard() {
         return state.version() == 1
                 ? Compare.createRevision(key).equalTo(createRevision())
@@ -164,9 +166,21 @@ final class WaiterKey {
             if (predecessor.isPresent()) {
                 return predecessor;
             }
-            write(deadline);
+            claim(deadline);
         }
         return Optional.empty();
+    }
+
+    /// Under a NOSPACE alarm the waiter keeps its place, so that the lock has a holder again once that is cleared.
+    private void claim(SessionDeadline deadline) {
+        try {
+            write(deadline);
+        } catch (RefusedException e) {
+            if (!e.is(Refusal.NO_SPACE)) {
+                throw e;
+            }
+            LockSupport.parkNanos(deadline.remaining(SESSION_CHECK_NANOS).toNanos());
+        }
     }
 
     private Optional<Predecessor> findPredecessor(SessionDeadline deadline) {

@@ -79,6 +79,17 @@ class LockRestoreTest {
     }
 
     @Test
+    void waiterKeepsItsPlaceWhileItsClaimLacksSpace() {
+        var held = new Mutex(Session.open(client, TTL), "m").lock();
+        var next = scenario.supply(() -> new Mutex(Session.open(scenario.clients.get(1), TTL), "m").lock());
+        awaitWatches(1);
+        store.transactionsToRefuse.set(1);
+        held.unlock();
+        assertThat(next).succeedsWithin(Scenario.TIMEOUT);
+        assertThat(store.transactionsToRefuse).hasValue(0);
+    }
+
+    @Test
     void waiterWaitsAgainIfItsPredecessorReturnsBeforeTheClaim() {
         var afterRead = new ConcurrentLinkedQueue<Runnable>();
         var observed = scope.closing(Client.builder()
