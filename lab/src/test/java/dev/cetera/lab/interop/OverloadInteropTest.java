@@ -189,7 +189,8 @@ class OverloadInteropTest {
         var streamBytes = budgetMetric(member, "used_bytes", "streams");
         var unreadConnection = scope.closing(new RawConnection(member));
         for (int i = 0; i < 150; i++) {
-            watch(unreadConnection, new LinkedBlockingQueue<>(), 1).sendMessage(createRequest(KEY, 1));
+            // Watchers at one revision would share its value.
+            watch(unreadConnection, new LinkedBlockingQueue<>(), 1).sendMessage(createRequest(KEY, 1 + i % 24));
         }
         cluster.eventually("streams are reset", () -> refusals(member, "events") > 0);
         unreadConnection.close();
