@@ -1,5 +1,6 @@
 package dev.cetera.client.leasing;
 
+import dev.cetera.api.Refusal;
 import dev.cetera.client.AsyncKV;
 import dev.cetera.client.Compare;
 import dev.cetera.client.EtcdException;
@@ -12,6 +13,7 @@ import dev.cetera.client.KeyValue;
 import dev.cetera.client.Op;
 import dev.cetera.client.OpResponse;
 import dev.cetera.client.PutOption;
+import dev.cetera.client.RefusedException;
 import dev.cetera.client.Txn;
 import dev.cetera.client.TxnResponse;
 import dev.cetera.client.WatchBatch;
@@ -181,6 +183,14 @@ final class GuardedWrite<T extends OpResponse> {
     // Failures and conflicts
 
     private void handleFailure(LeasingSession session, Map<Key, LeaseCache.Entry> ownedEntries, Throwable failure) {
+        if (failure instanceof RefusedException refusal
+                && refusal.is(Refusal.TOO_MANY_OPS)
+                && writeSet.keys().stream().anyMatch(ownedEntries::containsKey)) {
+            // Without owned keys, the guard has one comparison less.
+            session.cache().completeWrite(ownedEntries, Map.of(), 0).forEach(session::release);
+            attempt();
+            return;
+        }
         if (failure instanceof EtcdException cause && cause.fate() == Fate.NOT_APPLIED) {
             session.cache().abortWrite(ownedEntries);
         } else {

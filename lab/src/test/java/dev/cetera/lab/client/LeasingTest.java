@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -459,5 +460,21 @@ class LeasingTest {
             maxRevisions.accumulateAndGet(keyIndex, revision, Math::max);
             fromCache.addAndGet(owned ? 1 : 0);
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void transactionWithACachedKeyCanUseHalfOfTheOperationLimit(Server server) throws Exception {
+        var kv = scope.closing(Leasing.open(client(sharedMember(server)), "leasing/"))
+                .kv()
+                .within(TIMEOUT);
+        var puts = IntStream.range(0, 65).mapToObj(i -> Op.put("k" + i, "v")).toArray(Op[]::new);
+        assertThat(kv.get("k0").count()).isZero();
+        assertThatThrownBy(() -> kv.commit(Txn.when().then(puts))).hasMessageContaining("too many operations");
+        assertThat(kv.get("k0").count()).isZero();
+
+        kv.commit(Txn.when().then(Arrays.copyOf(puts, 64)));
+
+        assertThat(kv.get("k0").first().orElseThrow().version()).isOne();
     }
 }
