@@ -223,9 +223,7 @@ public final class UnreliableStore implements AutoCloseable {
             return;
         }
         try {
-            var outlet = new Outlet<>(observer);
-            outlet.send(handler.get());
-            outlet.delay(observer::onCompleted);
+            new Outlet<>(observer).complete(handler.get());
         } catch (StatusRuntimeException e) {
             observer.onError(e);
         }
@@ -248,13 +246,22 @@ public final class UnreliableStore implements AutoCloseable {
         }
 
         void send(A response) {
+            deliver(() -> observer.onNext(response));
+        }
+
+        /// Ends a unary call in one task. gRPC buffers the response until the call completes, and would never
+        /// release it if the store closed in between.
+        void complete(A response) {
+            deliver(() -> {
+                observer.onNext(response);
+                observer.onCompleted();
+            });
+        }
+
+        private void deliver(Runnable action) {
             if (random.nextDouble() < lossRate) {
                 fail();
             }
-            delay(() -> observer.onNext(response));
-        }
-
-        void delay(Runnable action) {
             queue.add(action);
             var unused = timer.schedule(
                     () -> {
