@@ -27,7 +27,8 @@ public final class Raft {
     private final Log log;
     private long term;
 
-    /// The candidate that this member voted for in `term`, or 0 if none. Once set, it does not change within the term.
+    /// The candidate that this member voted for in `term`, or 0 if none. Once set, it does not change within the
+    /// term.
     private long vote;
 
     private Membership members;
@@ -66,7 +67,8 @@ public final class Raft {
     /// [#applyConfChange].
     private final ArrayDeque<Long> pendingConfChanges = new ArrayDeque<>();
 
-    /// The term of a `TimeoutNow` that is deferred until the committed configuration changes are applied, or 0 if none.
+    /// The term of a `TimeoutNow` that is deferred until the committed configuration changes are applied, or 0 if
+    /// none.
     private long deferredTransferTerm;
 
     /// Starts as a follower.
@@ -266,8 +268,9 @@ public final class Raft {
         campaign(config.preVote() ? Campaign.PRE_VOTE : Campaign.ELECTION);
     }
 
-    /// Reports that the process of `peer` seems to be gone. If it is the leader, this member drops its lease and starts
-    /// a pre-vote, which succeeds only if a quorum has done the same. Term, vote and election timer do not change.
+    /// Reports that the process of `peer` seems to be gone. If it is the leader, this member drops its lease and
+    /// starts a pre-vote, which succeeds only if a quorum has done the same. Term, vote and election timer do not
+    /// change.
     ///
     /// @return whether `peer` was the leader
     public boolean forgetLeader(long peer) {
@@ -314,8 +317,8 @@ public final class Raft {
         }
     }
 
-    /// Returns false while a snapshot or a committed configuration change is unapplied, because either may change the
-    /// set of voters.
+    /// Returns false while a snapshot or a committed configuration change is unapplied, because either may change
+    /// the set of voters.
     private boolean canCampaign() {
         boolean hasUnappliedConf = log.applied() < log.base() || log.hasUnappliedConfChange();
         return !(state instanceof Leader || hasUnappliedConf || term == Long.MAX_VALUE);
@@ -452,8 +455,8 @@ public final class Raft {
         return propose(EntryType.NORMAL, data, 0);
     }
 
-    /// Like [#propose(byte[])], but the entry is appended in the current term or never. A remote leader must support
-    /// the fence of [Message.Propose].
+    /// Like [#propose(byte[])], but the entry is appended in the current term or never. A remote leader must
+    /// support the fence of [Message.Propose].
     public ProposalResult proposeFenced(byte[] data) {
         return propose(EntryType.NORMAL, data, term);
     }
@@ -623,7 +626,8 @@ public final class Raft {
         }
     }
 
-    /// Compacts the log up to and including `index`, which must be applied. Does nothing if it is already compacted.
+    /// Compacts the log up to and including `index`, which must be applied. Does nothing if it is already
+    /// compacted.
     public void compact(long index) {
         log.compact(index);
     }
@@ -649,15 +653,18 @@ public final class Raft {
         log.evict(Math.min(log.compactionIndex(index, keepEntries, keepBytes), durableCommit()));
     }
 
-    /// Like [#compactReplicated], but the entries stay in the log. A peer that is added later may need them.
-    public void evictReplicated(long keepEntries) {
+    /// Evicts applied and durable entries, until at most `keepEntries` of them and `keepBytes` in all are in
+    /// memory. A leader also keeps those that a peer lacks.
+    public void evictApplied(long keepEntries, long keepBytes) {
+        long limit = Math.min(log.applied(), durableCommit());
         if (state instanceof Leader leader) {
-            log.evict(Math.min(leader.minMatch(), log.applied()) - keepEntries);
+            limit = Math.min(limit, leader.minMatch());
         }
+        log.evict(Math.max(limit - keepEntries, log.evictionIndex(limit, keepBytes)));
     }
 
-    /// Evicts the oldest entries, applied or not, until at most `maxBytes` remain in memory. Entries that are not yet
-    /// committed and durable stay.
+    /// Evicts the oldest entries, applied or not, until at most `maxBytes` remain in memory. Entries that are not
+    /// yet committed and durable stay.
     public void evictBeyond(long maxBytes) {
         log.evict(log.evictionIndex(durableCommit(), maxBytes));
     }
@@ -721,8 +728,8 @@ public final class Raft {
         applyQueue.setPaused(paused);
     }
 
-    /// Delivers the committed entries up to `index` before they are locally durable, except for configuration changes.
-    /// The caller must keep their effects out of its files until [#durableIndex] covers them.
+    /// Delivers the committed entries up to `index` before they are locally durable, except for configuration
+    /// changes. The caller must keep their effects out of its files until [#durableIndex] covers them.
     public void allowEarlyApply(long index) {
         earlyApplyIndex = index;
     }

@@ -205,6 +205,25 @@ final class RaftTest {
     }
 
     @Test
+    void leaderEvictsReplicatedEntriesByCountAndBySize() {
+        var conf = new ConfState(List.of(1L), List.of(2L), List.of(), List.of(), false);
+        var raft = raft(new RecoveredState(new HardState(2, 1, 10), new SnapshotMeta(10, 2, conf), List.of(), 10));
+        raft.campaign();
+        settle(raft);
+        LongStream.range(0, 50).forEach(n -> raft.propose(new byte[10_000]));
+        settle(raft);
+        assertThat(raft.step(new Message.AppendAccepted(1, 2, 3, 30))).isNull();
+        raft.evictApplied(5, Long.MAX_VALUE);
+        assertThat(raft.firstIndexInMemory()).isEqualTo(26);
+        raft.evictApplied(5, 25_000);
+        assertThat(raft.firstIndexInMemory()).isEqualTo(31);
+        assertThat(raft.step(new Message.AppendAccepted(1, 2, 3, 61))).isNull();
+        raft.evictApplied(5, 25_000);
+        assertThat(raft.firstIndexInMemory()).isEqualTo(60);
+        assertThat(raft.firstIndex()).isEqualTo(11);
+    }
+
+    @Test
     void applyBatchIsBoundedInBytes() {
         var raft = leader();
         for (int n = 0; n < 10; n++) {

@@ -181,7 +181,12 @@ final class SimulationTest {
             member.compact(1);
         } else {
             member.raft().pauseApply(random.nextInt(5) == 0);
-            member.raft().evictBeyond(random.nextInt(100));
+            int bytes = random.nextInt(100);
+            if (bytes % 4 == 0) {
+                member.raft().evictApplied(bytes % 3, bytes);
+            } else {
+                member.raft().evictBeyond(bytes);
+            }
         }
         cluster.checkAndTrace(member);
         member.processReady();

@@ -44,9 +44,10 @@ final class LeakChecks {
         if (!host.hasLed() && inMemory - simLimits.logLimits().catchUpEntries() > maxEntries) {
             return host + " has " + inMemory + " entries in memory, although a snapshot covers most of them";
         }
-        if (host.state().status().leader() == host.state().memberId()
-                && inMemory > simLimits.logLimits().catchUpEntries()) {
-            return host + " leads, and has " + inMemory + " entries in memory that all members have";
+        boolean leads = host.state().status().leader() == host.state().memberId();
+        boolean evicts = simLimits.logLimits().walBytes() > 0;
+        if ((leads || evicts) && inMemory > simLimits.logLimits().catchUpEntries()) {
+            return host + " has " + inMemory + " entries in memory that all members have";
         }
         var files = host.disk().list(Host.SNAPSHOTS);
         if (files.stream().anyMatch(name -> name.startsWith("tmp") || name.startsWith("db.tmp"))) {

@@ -7,9 +7,9 @@ import dev.cetera.raft.Raft;
 import dev.cetera.raft.Role;
 
 /// Decides how much of the raft log stays in memory, and how much is needed on disk. Behind a snapshot, memory holds a
-/// number of entries, as in etcd, and a size, because values may be large. While no member lags, the leader does not
-/// wait for a snapshot, and so drops entries before the garbage collector has copied them. Older entries are evicted if
-/// the member [serves peers from its WAL][WalRetention#servesPeers], and compacted otherwise.
+/// number of entries, as in etcd, and a size, because values may be large. Older entries are evicted if the member
+/// [serves peers from its WAL][WalRetention#servesPeers], and compacted otherwise. Eviction does not wait for a
+/// snapshot, nor does a leader's compaction while no member lags.
 ///
 /// Confined to the "raft" loop, except [#recordPeerAbsent].
 public final class LogRetention {
@@ -20,6 +20,9 @@ public final class LogRetention {
 
     /// How long a follower keeps its WAL after a peer has reconnected. It does not see the peer's progress.
     private static final long RETAIN_AFTER_RECONNECT_NANOS = 60_000_000_000L;
+
+    /// Applied entries only save a new leader a read of its WAL, so they get a small part of the catch-up size.
+    private static final int APPLIED_BYTES_DIVISOR = 16;
 
     private final LogLimits limits;
     private final PendingSnapshots pendingSnapshots;
@@ -70,7 +73,7 @@ public final class LogRetention {
 
     private void trimReplicated(Raft raft) {
         if (walRetention.servesPeers()) {
-            raft.evictReplicated(limits.catchUpEntries());
+            raft.evictApplied(limits.catchUpEntries(), limits.catchUpBytes() / APPLIED_BYTES_DIVISOR);
         } else {
             raft.compactReplicated(limits.catchUpEntries());
         }
