@@ -24,11 +24,14 @@ deferred_compilation=(
 
 # For a member that uses G1.
 g1_tuning=(
-  # The heap follows what lives in it, two to three times as large, as Go's does. Left to itself the collector takes more
+  # The heap follows what lives in it, about twice as large, as Go's does. Left to itself the collector takes more
   # whenever its pauses are some percent of the time, which on a busy machine they always are: twice the memory for the
   # same processor time. Old objects are looked through when they fill the heap to where young ones would get too little.
-  -XX:+UnlockExperimentalVMOptions -XX:G1ExpandByPercentOfAvailable=0 -XX:MinHeapFreeRatio=50 -XX:MaxHeapFreeRatio=65
+  -XX:+UnlockExperimentalVMOptions -XX:G1ExpandByPercentOfAvailable=0 -XX:MinHeapFreeRatio=50 -XX:MaxHeapFreeRatio=55
   -XX:InitiatingHeapOccupancyPercent=60
+  # Recent entries and events survive one collection. In the default survivor space of a small heap they would not fit, and
+  # be promoted.
+  -XX:SurvivorRatio=3 -XX:TargetSurvivorRatio=90
   # Shorter pauses than it would make.
   -XX:MaxGCPauseMillis=50
   # A member has no classes to unload, and searching for them makes each remark pause ten times as long.
@@ -42,6 +45,8 @@ g1_tuning=(
   # What a load has left behind is given back a minute after it, too. A member that has nothing to do spends a
   # thousandth of a processor on looking.
   -XX:G1PeriodicGCInterval=60000
+  # That needs a minute without any collection. launcher.PeriodicCollection does the same under load.
+  -XX:+ExplicitGCInvokesConcurrent -Dcetera.gc.interval=120
 )
 
 # For a member, whatever its collector.
@@ -185,7 +190,7 @@ default_heap() {
   # In a smaller heap, a nearly empty member would collect all the time under load. An idle one shrinks it again.
   case $users_options in
     *-Xm[sx]* | *HeapSize=* | *RAMPercentage=*) ;;
-    *) jvm+=(-XX:MinHeapSize=32m -XX:InitialHeapSize=96m) ;;
+    *) jvm+=(-XX:MinHeapSize=32m -XX:InitialHeapSize=48m) ;;
   esac
   # The rest of the memory is for the JVM itself, network buffers and the page cache. Below about 330 MiB they need more of it.
   # Any explicit percentage lets the heap of a large machine outgrow compressed pointers, unless these are requested too.

@@ -90,6 +90,7 @@ public final class Main {
         System.setOut(stream(FileDescriptor.out));
         System.setErr(stream(FileDescriptor.err));
         ServerNames.acceptAny();
+        PeriodicCollection.startIfConfigured();
     }
 
     static void main(String[] args) {

@@ -216,7 +216,7 @@ class ScriptsTest {
                 assertThat(launch(assignment, launcher))
                         .as("%s %s", assignment, launcher)
                         .contains("-XX:+UseZGC")
-                        .doesNotContain("G1", "UseSerialGC", "UseParallelGC")
+                        .doesNotContain("G1", "cetera.gc.interval", "UseSerialGC", "UseParallelGC")
                         .endsWith("exit 0");
             }
         }
