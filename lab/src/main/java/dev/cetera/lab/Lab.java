@@ -13,7 +13,6 @@ import dev.cetera.lab.load.Footprint;
 import dev.cetera.lab.load.Pauses;
 import dev.cetera.lab.micro.MicroCommand;
 import dev.cetera.lab.sim.runner.SimCommand;
-import dev.cetera.lab.upgrade.UpgradeCommand;
 import java.io.IOException;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -37,8 +36,7 @@ import picocli.CommandLine.Command;
             FuzzCommand.class,
             MicroCommand.class,
             Pauses.class,
-            SimCommand.class,
-            UpgradeCommand.class
+            SimCommand.class
         },
         footer = "%nSee 'bin/lab test --help' for running the seeded tests with a fresh seed.",
         synopsisSubcommandLabel = "COMMAND")

@@ -42,7 +42,7 @@ class ImportsTest {
             embed training launcher
             lab.history lab.model lab.check lab.workload lab.proxy lab.cluster
             lab.sim lab.sim.autopilot lab.sim.readiness lab.sim.runner lab.fuzz lab.stats lab.clientbench lab.load
-            lab.kubernetes lab.campaign lab.compare lab.failover lab.micro lab.upgrade lab.differential lab
+            lab.kubernetes lab.campaign lab.compare lab.failover lab.micro lab.differential lab
             """.strip().split("\\s+", -1));
 
     /// Imports that the order would allow, but that would join parts which are meant to be independent: a pattern
