@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.testkit.Signatures;
 import org.junit.jupiter.api.Test;
 
-/// Programs written against this module at commits 6b7a59f8, 00a95e71 and 257a48b1 still compile and link. It did not
-/// exist at 441248d. The baseline omits the client's types, which `JavaApiTest` in `lab` checks.
+/// Programs written against this module at a released commit still compile and link. It did not exist at
+/// 441248d. The baseline omits the client's types, which `JavaApiTest` in `lab` checks.
 class ReleasedApiTest {
     @Test
     void theReleasedApiIsIntact() throws Exception {

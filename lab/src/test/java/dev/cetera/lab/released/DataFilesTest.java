@@ -63,6 +63,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -112,19 +113,31 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// - `6b7a59f8/3.4` to `3.6` have that release.
 /// - `00a95e71` and `257a48b1` have release 3.7 and `--autopilot`. Their continuous backups are encrypted, and so have
 ///   format 2, whose objects are the same in S3. `257a48b1` also had `--catch-up-wal-bytes`, for its `wal-history`.
+/// - `3d4bf894` and `cf4599a7` were made like `257a48b1`.
 /// - In `257a48b1/rebuilding`, the key index was deleted, and its rebuild with small limits was stopped in the merge.
 /// - `00a95e71/autopilot` is from a member that joined a cluster of one.
 /// - `257a48b1/cluster.pem` is from `ceteractl ca init`. Its key protects nothing.
 ///
-/// In `3d4bf894`, the data directory is of one of two members, at revision 2. It was killed during `cluster recover
-/// --bump-revision=1000000000`, when its WAL had the removal and its backend did not. `dropped-cas` is from a rotation
-/// of `257a48b1/cluster.pem`.
+/// A data directory in `recovering` is of one of two members, at revision 2. It was killed during `cluster recover
+/// --bump-revision=1000000000`: in `3d4bf894` when its WAL had the removal and its backend did not, and in `cf4599a7`
+/// when it had just accepted the plan. The latter queries its lost peer, at the loopback ports 11402 and 11403.
+///
+/// Each `dropped-cas` is from a rotation of `257a48b1/cluster.pem`, and `cf4599a7/cluster.pem` has both CAs of one. In
+/// `cf4599a7`, `dropped-cas-rotating` is from loading only that file, and `dropped-cas` from loading only its new CA.
 ///
 /// Never regenerate these fixtures with newer code. Add new ones for a later release.
 @Timeout(120)
 class DataFilesTest {
     static final List<String> FIXTURES = List.of(
-            "441248d/", "6b7a59f8/3.4/", "6b7a59f8/3.5/", "6b7a59f8/3.6/", "6b7a59f8/", "00a95e71/", "257a48b1/");
+            "441248d/",
+            "6b7a59f8/3.4/",
+            "6b7a59f8/3.5/",
+            "6b7a59f8/3.6/",
+            "6b7a59f8/",
+            "00a95e71/",
+            "257a48b1/",
+            "3d4bf894/",
+            "cf4599a7/");
 
     private static final Path RESOURCES = Path.of("src/test/resources/dev/cetera/lab/released");
     private static final String PEER_URL = "http://127.0.0.1:24401";
@@ -161,7 +174,7 @@ class DataFilesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"6b7a59f8/", "00a95e71/", "257a48b1/"})
+    @ValueSource(strings = {"6b7a59f8/", "00a95e71/", "257a48b1/", "3d4bf894/", "cf4599a7/"})
     void releasedContinuousBackupVerifiesAndRestoresWithAllContents(String fixtures) throws Exception {
         var backup = directory.resolve("continuous");
         unzip(Baselines.open(fixtures + "continuous.zip"), Files.createDirectory(backup));
@@ -184,7 +197,7 @@ class DataFilesTest {
     // A member ignores derived files that it cannot read, so its contents alone do not show that they open.
 
     @ParameterizedTest
-    @ValueSource(strings = {"00a95e71/", "257a48b1/"})
+    @ValueSource(strings = {"00a95e71/", "257a48b1/", "3d4bf894/", "cf4599a7/"})
     void releasedKeyIndexOpensWithoutARebuild(String fixtures) throws Exception {
         var memberDir = unzipDataDir(fixtures);
 
@@ -210,9 +223,10 @@ class DataFilesTest {
                 .containsExactlyInAnyOrder(PEER_URL, "http://127.0.0.1:24403");
     }
 
-    @Test
-    void releasedHistoryFilesAreRead() throws Exception {
-        var memberDir = unzipDataDir("257a48b1/");
+    @ParameterizedTest
+    @ValueSource(strings = {"257a48b1/", "3d4bf894/", "cf4599a7/"})
+    void releasedHistoryFilesAreRead(String fixtures) throws Exception {
+        var memberDir = unzipDataDir(fixtures);
 
         var history = ClusterHistory.read(Disk.real(), memberDir);
         assertThat(history.hasMember("default", List.of(PEER_URL))).isTrue();
@@ -229,9 +243,10 @@ class DataFilesTest {
         assertThat(ClusterCaFile.read(file).activeId()).isEqualTo("7bc8b554");
     }
 
-    @Test
-    void releasedRecoveryThatWasInterruptedIsCompleted() throws Exception {
-        var files = new RecoveryFiles(unzipDataDir("3d4bf894/"));
+    @ParameterizedTest
+    @ValueSource(strings = {"3d4bf894/", "cf4599a7/"})
+    void releasedRecoveryThatWasInterruptedIsCompleted(String fixtures) throws Exception {
+        var files = new RecoveryFiles(unzipDataDir(fixtures + "recovering/"));
 
         try (var member = start(directory)) {
             member.awaitServing(30_000);
@@ -243,10 +258,12 @@ class DataFilesTest {
         assertThat(files.readFailure()).isEmpty();
     }
 
-    @Test
-    void releasedRequestResponseAndSettingsOfARecoveryAreRead() throws Exception {
-        var released = RESOURCES.resolve("3d4bf894");
-        var request = new RecoveryFiles.Request(Instant.parse("2026-12-31T12:54:53.928288160Z"), true, 1_000_000_000);
+    @ParameterizedTest
+    @CsvSource({"3d4bf894, 2026-12-31T12:54:53.928288160Z, false", "cf4599a7, 2027-01-02T05:52:40.551911341Z, true"})
+    void releasedRequestAndResponseOfARecoveryAreRead(String commit, Instant time, boolean writesResult)
+            throws Exception {
+        var released = RESOURCES.resolve(commit);
+        var request = new RecoveryFiles.Request(time, true, 1_000_000_000);
         var files = new RecoveryFiles(directory);
         Files.copy(released.resolve("recovery-response"), directory.resolve("recovery-response"));
         // A request is valid only with the inode and the creation time of its own file.
@@ -260,19 +277,44 @@ class DataFilesTest {
         assertThat(files.readRequest(request.time())).isEqualTo(request);
         var response = Objects.requireNonNull(files.takeResponse(request));
         assertThat(response.plan()).contains("becomes the only member");
-        assertThat(response.writesResult()).isFalse();
-        assertThat(new RecoveryFiles(released).readSettings())
-                .isEqualTo(new RecoveryFiles.Settings("/wal", "/etc/cluster.pem", "", ""));
+        assertThat(response.writesResult()).isEqualTo(writesResult);
     }
 
     @Test
-    void releasedListOfDroppedCasIsEnforced() throws Exception {
-        var file = RESOURCES.resolve("257a48b1/cluster.pem");
-        var dropped = Files.copy(RESOURCES.resolve("3d4bf894/dropped-cas"), directory.resolve("dropped-cas"));
-        var now = ClusterCaFile.read(file).activeExpiry().minusSeconds(60);
+    void releasedResultAndSettingsOfARecoveryAreRead() throws Exception {
+        // A result that cannot be read counts as a failure.
+        assertThat(new RecoveryFiles(RESOURCES.resolve("cf4599a7")).readFailure())
+                .isEmpty();
+        assertThat(new RecoveryFiles(RESOURCES.resolve("3d4bf894")).readSettings())
+                .isEqualTo(new RecoveryFiles.Settings("/wal", "/etc/cluster.pem", "", ""));
+    }
 
-        assertThatThrownBy(() -> new MemberCertificates(file, dropped, "a", List.of(), Duration.ofHours(1), () -> now))
+    @ParameterizedTest
+    @CsvSource({"3d4bf894/dropped-cas, 257a48b1/cluster.pem", "cf4599a7/dropped-cas, cf4599a7/cluster.pem"})
+    void releasedListOfDroppedCasIsEnforced(String list, String outdatedFile) throws Exception {
+        var dropped = Files.copy(RESOURCES.resolve(list), directory.resolve("dropped-cas"));
+
+        assertThatThrownBy(() -> loadCas(RESOURCES.resolve(outdatedFile), dropped))
                 .hasMessageContaining("dropped CA 7bc8b554");
+    }
+
+    @Test
+    void releasedRecordOfARotationDropsTheOldCaAtItsEnd() throws Exception {
+        var dropped = Files.copy(RESOURCES.resolve("cf4599a7/dropped-cas-rotating"), directory.resolve("dropped-cas"));
+        var rotated = directory.resolve("cluster.pem");
+        ClusterCaFile.create(
+                rotated,
+                ClusterCaFile.read(RESOURCES.resolve("cf4599a7/cluster.pem")).dropRetiring());
+
+        loadCas(rotated, dropped);
+
+        assertThatThrownBy(() -> loadCas(RESOURCES.resolve("257a48b1/cluster.pem"), dropped))
+                .hasMessageContaining("dropped CA 7bc8b554");
+    }
+
+    private static void loadCas(Path file, Path dropped) throws Exception {
+        var now = ClusterCaFile.read(file).firstExpiry().minusSeconds(60);
+        var _ = new MemberCertificates(file, dropped, "a", List.of(), Duration.ofHours(1), () -> now);
     }
 
     /// Runs each `$` line of the transcript on a released data directory and backup.
