@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -96,8 +97,7 @@ final class CheckCommand implements Callable<Integer> {
 
     @Option(
             names = "--all-routes",
-            description =
-                    "Runs each client on each path, which needs more CPU. Leaving out any client or path implies it.")
+            description = "Runs each client on each path, in batches. Leaving out any client or path implies it.")
     private boolean allRoutes;
 
     @Override
@@ -174,21 +174,30 @@ final class CheckCommand implements Callable<Integer> {
     private Status check(int seed, Comparison comparison) throws IOException, InterruptedException {
         long startNanos = System.nanoTime();
         var directory = Files.createTempDirectory(Files.createDirectories(dir), "cetera-failover-" + seed + "-");
-        Status status;
-        String report;
-        try {
-            var verdict = comparison.run(runs, directory);
-            status = verdict.alwaysWorse().isEmpty() ? Status.PASSED : Status.FAILED;
-            report = verdict.report();
-            if (comparison.scenario().measuresGains()) {
-                report += GainTable.format(comparison.routes(), verdict.runs().getFirst());
+        var statuses = EnumSet.noneOf(Status.class);
+        var details = new StringBuilder();
+        var firstRuns = new ArrayList<Verdict.Run>();
+        var batches = Route.batches(comparison.routes());
+        for (int i = 0; i < batches.size(); i++) {
+            var batch = new Comparison(comparison.scenario(), batches.get(i), comparison.cetera());
+            var name = "batch-" + (i + 1);
+            details.append("  %s: %s%n".formatted(name, batch.routes()));
+            try {
+                var verdict = batch.run(runs, Files.createDirectory(directory.resolve(name)));
+                statuses.add(verdict.alwaysWorse().isEmpty() ? Status.PASSED : Status.FAILED);
+                details.append(verdict.report());
+                firstRuns.add(verdict.runs().getFirst());
+            } catch (ExecutionException e) {
+                statuses.add(Status.INCOMPLETE);
+                details.append(Throwables.getStackTraceAsString(e));
             }
-        } catch (ExecutionException e) {
-            status = Status.INCOMPLETE;
-            report = Throwables.getStackTraceAsString(e);
         }
+        if (comparison.scenario().measuresGains() && !firstRuns.isEmpty()) {
+            details.append(GainTable.format(firstRuns));
+        }
+        var status = Collections.max(statuses);
         long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
-        report = "%s in %d s: --seed %d %s%n%s".formatted(status, seconds, seed, comparison.scenario(), report);
+        var report = "%s in %d s: --seed %d %s%n%s".formatted(status, seconds, seed, comparison.scenario(), details);
         if (status == Status.PASSED && !keep) {
             Directories.delete(directory);
         } else {

@@ -7,25 +7,30 @@ import java.util.List;
 final class GainTable {
     private GainTable() {}
 
-    static String format(List<Route> routes, Verdict.Run run) {
+    /// Returns one table for the first runs of all batches, in the order of [Route#ALL].
+    static String format(List<Verdict.Run> runs) {
         var table = new StringBuilder("""
                 While one member is cut off. All new writes succeed from the given time after the cut or HAProxy's drop.
-                | Client | Path | Writes | With etcd | Watch goes on | With etcd | Lock kept | With etcd |
+                | Client | Path | Writes | Writes, etcd | Watch goes on | Watch, etcd | Lock kept | Lock, etcd |
                 |---|---|---|---|---|---|---|---|
                 """);
-        var sides = List.of(run.cetera(), run.etcd());
-        for (var route : routes) {
-            var cells = new ArrayList<>(
-                    List.of(route.client().toString(), route.path().toString()));
-            sides.forEach(side -> cells.add(side.recoveries().getOrDefault(route, "-")));
-            for (var expectation : List.of(Application.WATCHES_DURING_FAULT, Application.KEEPS_LOCK)) {
-                for (var side : sides) {
-                    var tally = side.tallies().get(new Outcomes.Key(expectation, Application.name(route, false)));
-                    cells.add(tally == null ? "-" : tally.held() > 0 ? "yes" : "no");
-                }
-            }
-            table.append("| ").append(String.join(" | ", cells)).append(" |\n");
+        for (var route : Route.ALL) {
+            runs.stream().filter(run -> run.routes().contains(route)).forEach(run -> table.append(row(route, run)));
         }
         return table.toString();
+    }
+
+    private static String row(Route route, Verdict.Run run) {
+        var sides = List.of(run.cetera(), run.etcd());
+        var cells =
+                new ArrayList<>(List.of(route.client().toString(), route.path().toString()));
+        sides.forEach(side -> cells.add(side.recoveries().getOrDefault(route, "-")));
+        for (var expectation : List.of(Application.WATCHES_DURING_FAULT, Application.KEEPS_LOCK)) {
+            for (var side : sides) {
+                var tally = side.tallies().get(new Outcomes.Key(expectation, Application.name(route, false)));
+                cells.add(tally == null ? "-" : tally.held() > 0 ? "yes" : "no");
+            }
+        }
+        return "| " + String.join(" | ", cells) + " |\n";
     }
 }

@@ -1,5 +1,6 @@
 package dev.cetera.lab.failover;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -10,6 +11,9 @@ record Route(ClientKind client, PathKind path) {
             .flatMap(client -> Stream.of(PathKind.values()).map(path -> new Route(client, path)))
             .filter(route -> route.client != ClientKind.GATEWAY || !route.path.isGrpcProxy())
             .toList();
+
+    /// The most routes of one run: about as many as [Scenario#coveringRoutes], which fit two cores.
+    static final int MAX_BATCH = 8;
 
     enum ClientKind {
         GO_3_4,
@@ -48,6 +52,20 @@ record Route(ClientKind client, PathKind path) {
         public String toString() {
             return Labels.of(this);
         }
+    }
+
+    /// Splits routes into batches of at most [#MAX_BATCH]. Those of one path stay together, because they share its
+    /// proxy and their [#callSubject].
+    static List<List<Route>> batches(List<Route> routes) {
+        var batches = new ArrayList<List<Route>>();
+        for (var path : routes.stream().map(Route::path).distinct().toList()) {
+            var ofPath = routes.stream().filter(route -> route.path == path).toList();
+            if (batches.isEmpty() || batches.getLast().size() + ofPath.size() > MAX_BATCH) {
+                batches.add(new ArrayList<>());
+            }
+            batches.getLast().addAll(ofPath);
+        }
+        return List.copyOf(batches);
     }
 
     /// Returns the subjects of this route's outcomes: its applications, its calls and its processes.

@@ -45,6 +45,28 @@ class ScenariosTest {
         assertThat(Scenarios.COVERING_SET).hasSize(MemberFault.values().length * Auth.values().length);
     }
 
+    @Test
+    void batchesHaveEachRouteOnceAndKeepPathsTogether() {
+        for (var scenario : Scenarios.COVERING_SET) {
+            var batches = Route.batches(scenario.routes());
+
+            assertThat(batches).allSatisfy(batch -> assertThat(batch).hasSizeBetween(1, Route.MAX_BATCH));
+            assertThat(batches.stream().flatMap(List::stream)).containsExactlyInAnyOrderElementsOf(scenario.routes());
+            assertThat(batches.stream()
+                            .flatMap(batch -> batch.stream().map(Route::path).distinct()))
+                    .doesNotHaveDuplicates();
+        }
+    }
+
+    @Test
+    void coveringRoutesNeedOneBatch() {
+        for (var scenario : Scenarios.COVERING_SET) {
+            assertThat(Route.batches(scenario.coveringRoutes()))
+                    .as("%s", scenario)
+                    .hasSize(1);
+        }
+    }
+
     private static Set<List<Object>> pairs(List<Scenario> scenarios, Function<Scenario, List<Route>> routes) {
         var pairs = new HashSet<List<Object>>();
         for (var scenario : scenarios) {
