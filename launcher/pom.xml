@@ -77,6 +77,30 @@
               </target>
             </configuration>
           </execution>
+          <execution>
+            <!-- Records the commit for Product.commit(). It is in this jar because Maven compiles all dependents of a changed
+                 jar again. -Dcetera.commit overrides it, for a build in a copy of the sources. -->
+            <id>commit</id>
+            <phase>process-resources</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <exec executable="sh" outputproperty="cetera.commit" logError="true" failifexecutionfails="false">
+                  <arg file="${project.basedir}/../bin/commit.sh"/>
+                </exec>
+                <property name="cetera.commit" value=""/>
+                <echo file="${project.build.directory}/cetera-commit.properties" message="commit=${cetera.commit}"/>
+                <!-- Only after a change, because a new jar needs a new AOT cache. -->
+                <copy todir="${project.build.outputDirectory}/META-INF" overwrite="true">
+                  <fileset file="${project.build.directory}/cetera-commit.properties">
+                    <different targetdir="${project.build.outputDirectory}/META-INF"/>
+                  </fileset>
+                </copy>
+              </target>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
     </plugins>

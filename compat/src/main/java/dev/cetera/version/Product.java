@@ -12,6 +12,9 @@ public final class Product {
     /// The resource that Maven writes into every jar.
     private static final String BUILD_PROPERTIES = "/META-INF/maven/dev.cetera/cetera-compat/pom.properties";
 
+    /// The resource that the build writes into the launcher's jar.
+    private static final String COMMIT_PROPERTIES = "/META-INF/cetera-commit.properties";
+
     private Product() {}
 
     /// Returns the last line of `--version`.
@@ -21,14 +24,25 @@ public final class Product {
 
     /// Returns Cetera's own version, or `unknown` if the classes were not loaded from a jar.
     public static String version() {
+        return read(BUILD_PROPERTIES).getProperty("version", "unknown");
+    }
+
+    /// Returns the commit of the server program, as `bin/commit.sh` printed it during the build. That is `Not
+    /// provided` after a build without Git, and in a program without the launcher's jar.
+    public static String commit() {
+        var commit = read(COMMIT_PROPERTIES).getProperty("commit", "");
+        return commit.isEmpty() ? "Not provided" : commit;
+    }
+
+    private static Properties read(String resource) {
         var properties = new Properties();
-        try (var in = Product.class.getResourceAsStream(BUILD_PROPERTIES)) {
+        try (var in = Product.class.getResourceAsStream(resource)) {
             if (in != null) {
                 properties.load(in);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return properties.getProperty("version", "unknown");
+        return properties;
     }
 }

@@ -318,7 +318,7 @@ public final class Main {
         LOG.info("Cetera " + Product.version() + ", presenting "
                 + (isJoining ? "the etcd release of the cluster that it joins" : "etcd " + release.text()));
         LOG.info("etcd Version: " + release.text());
-        LOG.info("Git SHA: Not provided");
+        LOG.info("Git SHA: " + Product.commit());
         LOG.info("Go Version: java" + Runtime.version());
         LOG.info("Go OS/Arch: " + CommandLine.platform());
         LOG.info("setting maximum number of CPUs to " + processors + ", total number of available CPUs is "

@@ -85,6 +85,21 @@ final class ProgramLogTest {
     }
 
     @Test
+    void theVersionAndBothLogFormatsNameTheCommitOfTheBuild() throws IOException {
+        var recorded =
+                Files.readString(Path.of("target/cetera-commit.properties")).replace("commit=", "");
+        var commit = recorded.isEmpty() ? "Not provided" : recorded;
+
+        try (var program = start("--version")) {
+            program.awaitOutput("Cetera Version: ");
+            assertThat(program.output()).contains("\nGit SHA: " + commit + "\n");
+        }
+        assertThat(startAndGetLog("--data-dir=" + dir.resolve("text"))).contains("Git SHA: " + commit + "\n");
+        var line = findJsonLine(startAndGetLog("--initial-cluster-release=3.7"), "starting an etcd server");
+        assertThat(line.get("git-sha").getAsString()).isEqualTo(commit);
+    }
+
+    @Test
     void theSettingsInEffectAndDeprecatedFlagsAreLoggedWithEtcdsMessages() throws IOException {
         var log = startAndGetLog(
                 "--initial-cluster-release=3.7",

@@ -31,7 +31,8 @@ public final class CommandLine {
         /// Print `out` on standard output and `err` on standard error, and exit with code 0.
         record Print(String out, String err) implements Outcome {}
 
-        /// The arguments cannot be parsed: print the message and the usage on standard error, and exit with code 2.
+        /// The arguments cannot be parsed: print the message and the usage on standard error, and exit with
+        /// code 2.
         record UsageError(String message, String usage) implements Outcome {}
 
         /// Validation failed: log `error verifying flags, ...` and exit with code 1.
@@ -79,7 +80,7 @@ public final class CommandLine {
 
     private static String version(String release) {
         return "etcd Version: " + release
-                + "\nGit SHA: Not provided\n" + "Go Version: java"
+                + "\nGit SHA: " + Product.commit() + "\nGo Version: java"
                 + Runtime.version().feature() + "\nGo OS/Arch: " + platform() + "\n" + Product.versionLine() + "\n";
     }
 

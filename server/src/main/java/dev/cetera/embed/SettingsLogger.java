@@ -10,6 +10,7 @@ import dev.cetera.config.Url;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.LogEvent;
 import dev.cetera.version.Feature;
+import dev.cetera.version.Product;
 import dev.cetera.version.Version;
 import java.nio.file.Path;
 import java.util.List;
@@ -84,6 +85,7 @@ final class SettingsLogger {
         var walDir = Objects.requireNonNullElse(config.walDir(), "");
         return LogEvent.of("starting an etcd server")
                 .with("etcd-version", release.text())
+                .with("git-sha", Product.commit())
                 .with("name", config.name())
                 .with("data-dir", config.dataDir())
                 .with("wal-dir", walDir)
