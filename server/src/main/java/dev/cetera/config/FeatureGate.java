@@ -43,7 +43,7 @@ public enum FeatureGate {
             true,
             null,
             Support.SETTING,
-            "Hide a failed member, a slow disk or a cut link from clients. If off, failover is as in etcd."),
+            "Hide a failed member, a slow disk or a cut link from clients. If off, clients wait as with etcd."),
     SET_MEMBER_LOCAL_ADDR(
             "SetMemberLocalAddr", false, null, Support.SETTING, "Connect to peers from the advertised peer address."),
     TXN_MODE_WRITE_WITH_SHARED_BUFFER(

@@ -18,7 +18,7 @@ final class WorkSuite {
     private static final Work CONNECTIONS = new Work("connections", "reconnect", 8, 0);
 
     private static final List<Work> LOCAL = List.of(
-            new Work("lists of 200,000 keys", "list", 1, 0),
+            new Work("200,000-key lists", "list", 1, 0),
             new Work("lists without values", "list-keys", 1, 0),
             new Work("hashes", "hash", 1, 0),
             CONNECTIONS);
