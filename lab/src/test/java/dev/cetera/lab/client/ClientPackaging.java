@@ -40,7 +40,7 @@ abstract class ClientPackaging {
     private static final String REPACKAGE = """
             <plugin>
               <groupId>org.springframework.boot</groupId>
-              <artifactId>spring-boot-maven-plugin</artifactId><version>4.2.0</version>
+              <artifactId>spring-boot-maven-plugin</artifactId><version>4.2.1</version>
               <executions><execution><goals><goal>repackage</goal></goals></execution></executions>
             </plugin>
             """;
