@@ -15,7 +15,7 @@ assemble_tree() {
   for program in cetera ceteractl etcd etcdctl etcdutl; do
     install -m 755 "$root/packaging/launcher" "$tree/bin/$program"
   done
-  install -m 644 "$root/bin/jvm.sh" "$root/packaging/installed.sh" "$tree/lib"
+  install -m 644 "$root/bin/jvm.sh" "$root"/packaging/{installed,forward}.sh "$tree/lib"
   install -m 644 "$root"/{LICENSE,NOTICE,cetera.conf.yml} "$tree"
   step "repacking the jars"
   add_jars launcher

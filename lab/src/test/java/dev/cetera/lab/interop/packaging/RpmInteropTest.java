@@ -71,6 +71,10 @@ class RpmInteropTest {
 
         assertThat(sandbox.run("cat /etc/default/cetera /var/lib/cetera/data")).isEqualTo("kept\nkept");
         assertThat(sandbox.run("/usr/local/bin/etcd --version")).startsWith("etcd Version: " + release);
+        sandbox.run("chmod 751 /usr/local/bin/etcd");
+        assertThat(sandbox.run("setpriv --reuid=nobody --regid=nogroup --clear-groups /usr/local/bin/etcd --version"))
+                .startsWith("etcd Version: " + release);
+        assertThat(sandbox.run("head -n 1 /usr/local/bin/etcdctl")).hasSizeLessThan(127);
         var member = sandbox.start(
                 "echo 'data-dir: /srv/etcd' >/etc/e.yml; exec /usr/local/bin/etcd --config-file /etc/e.yml");
         sandbox.awaitHealthy(member, READY_URL);

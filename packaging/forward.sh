@@ -1,0 +1,9 @@
+# shellcheck shell=bash
+# Runs program $1 of the installed package as etcd release $2, with the remaining arguments.
+# Sourced by the copies of packaging/forwarder. They outlast an upgrade, so this file's path and arguments must not change.
+if [ "$1" = etcd ]; then
+  export CETERA_ARGV0=$0 ETCD_INITIAL_CLUSTER_RELEASE=${ETCD_INITIAL_CLUSTER_RELEASE:-$2}
+elif [[ $* != *--output-release* ]]; then
+  export CETERACTL_OUTPUT_RELEASE=${CETERACTL_OUTPUT_RELEASE:-$2}
+fi
+exec "/usr/lib/cetera/bin/$1" "${@:3}"
