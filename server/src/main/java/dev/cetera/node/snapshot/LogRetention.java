@@ -73,7 +73,11 @@ public final class LogRetention {
 
     private void trimReplicated(Raft raft) {
         if (walRetention.servesPeers()) {
-            raft.evictApplied(limits.catchUpEntries(), limits.catchUpBytes() / APPLIED_BYTES_DIVISOR);
+            // A short log stays whole, so that a new member gets entries as from etcd. After a snapshot, etcd 3.3
+            // rejects all simple tokens.
+            boolean isWhole = raft.firstIndexInMemory() == 1;
+            raft.evictApplied(
+                    limits.catchUpEntries(), isWhole ? Long.MAX_VALUE : limits.catchUpBytes() / APPLIED_BYTES_DIVISOR);
         } else {
             raft.compactReplicated(limits.catchUpEntries());
         }

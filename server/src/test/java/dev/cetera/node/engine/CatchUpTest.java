@@ -117,6 +117,24 @@ class CatchUpTest {
     }
 
     @Test
+    void shortLogStaysWholeAndALongerOneIsEvictedBySize() throws Exception {
+        for (var member : cluster.members.values()) {
+            member.logLimits = LogLimits.DEFAULTS.withCatchUpEntries(50).withWalBytes(LARGE_WAL_BYTES);
+            member.start();
+        }
+        cluster.awaitReady();
+        var value = "x".repeat(100_000);
+        for (int i = 0; i < 60; i++) {
+            if (i == 30) {
+                assertThat(runningMembers()).allMatch(member -> member.state().firstIndexInMemory() == 1);
+            }
+            cluster.leader().put("key", value);
+            cluster.advanceTime(100);
+        }
+        assertThat(runningMembers()).allMatch(member -> entriesInMemory(member) <= 21);
+    }
+
+    @Test
     void newLeaderServesCatchUpFromItsWal() throws Exception {
         var lagging = start(LARGE_WAL_BYTES);
         cluster.advanceTime(61_000);
