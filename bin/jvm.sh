@@ -192,6 +192,13 @@ default_heap() {
     *-Xm[sx]* | *HeapSize=* | *RAMPercentage=*) ;;
     *) jvm+=(-XX:MinHeapSize=32m -XX:InitialHeapSize=48m) ;;
   esac
+  # The JVM does not start with a minimum above the maximum. This one is its own default.
+  case $users_options in
+    *MaxHeapFreeRatio=*) ;;
+    *MinHeapFreeRatio=*) jvm+=(-XX:MaxHeapFreeRatio=70) ;;
+  esac
+  # The periodic collection would stop the member.
+  case $users_options in *-XX:-ExplicitGCInvokesConcurrent*) jvm+=(-Dcetera.gc.interval=0) ;; esac
   # The rest of the memory is for the JVM itself, network buffers and the page cache. Below about 330 MiB they need more of it.
   # Any explicit percentage lets the heap of a large machine outgrow compressed pointers, unless these are requested too.
   case $users_options in

@@ -223,6 +223,15 @@ class ScriptsTest {
     }
 
     @Test
+    void heapDefaultsDoNotConflictWithTheUsersOptions() throws Exception {
+        withPrintingJdk(25);
+        assertThat(launch("CETERA_JAVA_OPTS=-XX:MinHeapFreeRatio=60", "cetera"))
+                .containsSubsequence("MaxHeapFreeRatio=55", "MaxHeapFreeRatio=70");
+        assertThat(launch("CETERA_JAVA_OPTS=-XX:-ExplicitGCInvokesConcurrent", "cetera"))
+                .containsSubsequence("cetera.gc.interval=120", "cetera.gc.interval=0");
+    }
+
+    @Test
     void g1KeepsItsTuningWhenTheUserSelectsItOrNoCollector() throws Exception {
         withPrintingJdk(25);
         for (var option : new String[] {"-XX:+UseG1GC", "-XX:+UseMaximumCompactionOnSystemGC"}) {
