@@ -53,7 +53,10 @@ public final class Flags {
     /// Returns the value as [RawText], which preserves the bytes of keys.
     public String rawText(String name) {
         var flag = flagsByName.get(name);
-        var value = flag == null ? fixedValues.get(name) : values.getOrDefault(name, flag.defaultValue());
+        var value = values.get(name);
+        if (value == null) {
+            value = flag == null ? fixedValues.get(name) : flag.defaultValue();
+        }
         if (value == null) {
             throw new IllegalArgumentException("no flag --" + name);
         }

@@ -72,7 +72,14 @@ public final class GlobalFlags {
     /// Applies environment variables to the flags that the command line does not set.
     public static void fromEnvironment(Flags flags, Map<String, String> environment, Warnings warnings) {
         if (!flags.accepts("endpoints")) {
-            return; // etcdutl reads no variables
+            // etcdutl reads none of etcdctl's variables.
+            for (var flag : ALL) {
+                var value = environment.getOrDefault(variable(flag), "");
+                if (flag.name().equals(OUTPUT_RELEASE) && !value.isEmpty()) {
+                    var _ = flags.setFromEnvironment(flag, value);
+                }
+            }
+            return;
         }
         var unusedVariables = new TreeMap<>(environment);
         for (var flag : ALL) {

@@ -82,6 +82,7 @@ class RpmInteropTest {
                 .startsWith("/usr/local/bin/etcd\0");
         assertThat(sandbox.run("/usr/local/bin/etcdctl endpoint status")).contains(release);
         assertThat(sandbox.run("/usr/local/bin/etcdctl version")).contains(release);
+        assertThat(sandbox.run("bash /usr/local/bin/etcdutl version")).contains(release);
         assertThat(sandbox.run("cp /usr/lib/cetera/bin/etcdctl /srv; /srv/etcdctl put key value"))
                 .isEqualTo("OK");
     }
