@@ -25,6 +25,10 @@ final class Mix {
     private static final int MEMBERS = 3;
     private static final long MAX_MEMORY_MIB = 900;
     private static final int MAX_P99_MILLIS = 100;
+
+    /// The goal beside `readers`, whose thousands of connections occupy the event loops while they open and close.
+    private static final int MAX_P99_BESIDE_READERS_MILLIS = 1000;
+
     private static final int SOAK_REPORTS = 30;
 
     /// A member is killed above this, so that it does not exhaust the machine.
@@ -136,7 +140,8 @@ final class Mix {
             }
         }
 
-        /// Runs the loads for the selected time, and until a deletion has ended. Returns the peak of the resources.
+        /// Runs the loads for the selected time, and until a deletion has ended. Returns the peak of the
+        /// resources.
         private MemberResources runLoads(MixLoads loads) throws IOException, InterruptedException {
             var threads = new ArrayList<Thread>();
             var singleRounds = new ArrayList<Thread>();
@@ -231,8 +236,9 @@ final class Mix {
             if (!client.errors().isEmpty()) {
                 misses.add("errors " + client.errors());
             }
-            if (p99 > MAX_P99_MILLIS) {
-                misses.add("p99 above " + MAX_P99_MILLIS + " ms");
+            int maxP99Millis = kind == Kind.READERS ? MAX_P99_BESIDE_READERS_MILLIS : MAX_P99_MILLIS;
+            if (p99 > maxP99Millis) {
+                misses.add("p99 above " + maxP99Millis + " ms");
             }
         }
 
