@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.sim.runner.SimCommand;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class ReadinessSimulationTest {
     @BeforeAll
@@ -27,6 +29,7 @@ class ReadinessSimulationTest {
 
     @Test
     @Tag("release")
+    @Timeout(value = 60, unit = TimeUnit.MINUTES)
     void readinessHoldsForEachPairOfFaultsAndManySamples() throws Exception {
         check(FaultStates.ofThreeVoters(2));
         check(LongStream.range(0, 200).mapToObj(FaultStates::sample).toList());
