@@ -196,6 +196,9 @@ public enum Feature {
     /// The gateway serves `/v3beta` as `/v3`, and its errors have the field order of etcd's own builds.
     GATEWAY_V3(since("3.4.0")),
 
+    /// An error of the gateway has a trailer only if the request has `TE: trailers`.
+    GATEWAY_TRAILER_ON_REQUEST(since("3.5.0")),
+
     /// The gateway has the errors and the lenient parsing of grpc-gateway v2.
     GATEWAY_V2_RUNTIME(since("3.6.0")),
 

@@ -111,6 +111,7 @@ class FeatureTest {
             Map.entry(Feature.ALARM_HEADER, "-3.4.0 +3.5.0 +3.7.1"),
             Map.entry(Feature.ROOT_ROLE_PERMISSION, "-3.5.0 +3.6.0 +3.7.1"),
             Map.entry(Feature.GATEWAY_V3, "-3.3.0 +3.4.0 +3.7.1"),
+            Map.entry(Feature.GATEWAY_TRAILER_ON_REQUEST, "-3.4.0 +3.5.0 +3.7.1"),
             Map.entry(Feature.GATEWAY_V2_RUNTIME, "-3.5.0 +3.6.0 +3.7.1"),
             Map.entry(Feature.TEMPORARY_REDIRECT, "-3.4.45 +3.5.37 +3.7.5"),
             Map.entry(Feature.DEPRECATED_FLAG_WARNINGS, "-3.5.37 +3.6.0 +3.7.5"),

@@ -24,9 +24,12 @@ import io.grpc.health.v1.HealthGrpc;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.net.HttpURLConnection;
 import java.net.Socket;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -288,30 +291,29 @@ class ClientApiByReleaseInteropTest {
     }
 
     private static String send(Member member, String[] row, Map<String, String> tokens) throws Exception {
-        // Not HttpClient, which fails at the trailers of the gateway's errors.
-        var http = (HttpURLConnection)
-                URI.create(member.endpoint() + row[2]).toURL().openConnection();
-        http.setReadTimeout((int) TIMEOUT.toMillis());
-        http.setRequestMethod(row[1]);
-        http.setRequestProperty("Connection", "close");
-        http.setRequestProperty("Accept", "*/*");
+        var request = HttpRequest.newBuilder(URI.create(member.endpoint() + row[2]))
+                .version(HttpClient.Version.HTTP_1_1)
+                .timeout(TIMEOUT)
+                .header("Accept", "*/*");
         var token = tokens.get(row[0]);
         if (token != null) {
-            http.setRequestProperty("Authorization", token);
+            request.header("Authorization", token);
         }
         if (row[1].equals("POST")) {
-            http.setDoOutput(true);
-            http.setRequestProperty("Content-Type", "application/json");
-            try (var out = http.getOutputStream()) {
-                out.write((row.length > 3 ? row[3] : "").getBytes(StandardCharsets.UTF_8));
-            }
+            request.header("Content-Type", "application/json");
         }
-        var head = http.getResponseCode() + " " + http.getContentType() + " ";
+        request.method(row[1], row.length > 3 ? BodyPublishers.ofString(row[3]) : BodyPublishers.noBody());
+        String head;
         String body;
-        try (var in = http.getResponseCode() < 400 ? http.getInputStream() : http.getErrorStream()) {
-            body = row[2].equals("/v3/watch")
-                    ? new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8)).readLine()
-                    : new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        try (var http = HttpClient.newHttpClient()) {
+            var response = http.send(request.build(), BodyHandlers.ofInputStream());
+            head = response.statusCode() + " " + response.headers().allValues("Content-Type") + " "
+                    + response.headers().allValues("Trailer") + " ";
+            try (var in = response.body()) {
+                body = row[2].equals("/v3/watch")
+                        ? new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8)).readLine()
+                        : new String(in.readAllBytes(), StandardCharsets.UTF_8);
+            }
         }
         if (!body.startsWith("{")) {
             // The checks of a probe are listed in no fixed order.

@@ -58,7 +58,15 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
 
     private long heldBytes;
 
-    GatewayCall(ChannelHandlerContext ctx, Gateway.CallContext callContext, Route<Q> route, ResponseSink responseSink) {
+    /// Creates a call.
+    ///
+    /// @param errorHasTrailer whether an error of the service is sent in chunks, with a trailer
+    GatewayCall(
+            ChannelHandlerContext ctx,
+            Gateway.CallContext callContext,
+            Route<Q> route,
+            ResponseSink responseSink,
+            boolean errorHasTrailer) {
         this.ctx = ctx;
         this.callContext = callContext;
         this.route = route;
@@ -69,7 +77,13 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
         this.parts = new MessageParts(callContext.responseMemory());
         this.reader = new RequestReader(route.dialect());
         this.jsonResponse = new JsonResponse(
-                ctx, route, responseSink, this::requestNext, this::finish, this::releaseResponseMemory);
+                ctx,
+                route,
+                responseSink,
+                errorHasTrailer,
+                this::requestNext,
+                this::finish,
+                this::releaseResponseMemory);
     }
 
     /// Admits the call and starts its timers.

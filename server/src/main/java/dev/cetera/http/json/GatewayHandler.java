@@ -1,11 +1,14 @@
 package dev.cetera.http.json;
 
 import dev.cetera.http.Response;
+import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import io.grpc.Status;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpUtil;
@@ -89,7 +92,7 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         } else if (!request.method().name().equals("POST")) {
             sendRoutingError(newSink, dialect, 405, Status.UNIMPLEMENTED, "Method Not Allowed");
         } else {
-            var newCall = new GatewayCall<>(ctx, callContext, route, newSink);
+            var newCall = new GatewayCall<>(ctx, callContext, route, newSink, errorHasTrailer(request));
             gatewayCall = newCall;
             newCall.begin(request.headers(), HttpUtil.getContentLength(request, 0L), () -> resume(ctx));
             if (newCall.isWaiting()) {
@@ -101,6 +104,12 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
             }
         }
         return true;
+    }
+
+    /// Some clients cannot read a trailer, among them the JDK's.
+    private boolean errorHasTrailer(HttpRequest request) {
+        return !Feature.GATEWAY_TRAILER_ON_REQUEST.in(release.get())
+                || request.headers().containsValue(HttpHeaderNames.TE, HttpHeaderValues.TRAILERS, true);
     }
 
     private void resume(ChannelHandlerContext ctx) {

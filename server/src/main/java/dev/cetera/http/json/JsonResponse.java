@@ -28,6 +28,7 @@ final class JsonResponse {
     private final ChannelHandlerContext ctx;
     private final Route<?> route;
     private final ResponseSink responseSink;
+    private final boolean errorHasTrailer;
     private final Runnable requestNext;
     private final Runnable onFinished;
     private final Runnable onConsumed;
@@ -56,12 +57,14 @@ final class JsonResponse {
             ChannelHandlerContext ctx,
             Route<?> route,
             ResponseSink responseSink,
+            boolean errorHasTrailer,
             Runnable requestNext,
             Runnable onFinished,
             Runnable onConsumed) {
         this.ctx = ctx;
         this.route = route;
         this.responseSink = responseSink;
+        this.errorHasTrailer = errorHasTrailer;
         this.requestNext = requestNext;
         this.onFinished = onFinished;
         this.onConsumed = onConsumed;
@@ -247,6 +250,11 @@ final class JsonResponse {
         } else if (statusOverride != null) {
             reject(status);
             return;
+        } else if (!errorHasTrailer) {
+            responseSink.sendFull(
+                    route.dialect().httpStatus(status.getCode()),
+                    headers(),
+                    route.dialect().errorBody(status));
         } else {
             var headers = headers();
             headers.put("Trailer", HttpResponseSink.TRAILER);

@@ -86,7 +86,7 @@ final class WebSocketHandler extends ChannelInboundHandlerAdapter {
         }
         var _ = new WebSocketServerHandshaker13(request.uri(), null, config)
                 .handshake(ctx.channel(), head, responseHeaders, ctx.newPromise());
-        var newCall = new GatewayCall<>(ctx, callContext, route, new WebSocketResponseSink(ctx));
+        var newCall = new GatewayCall<>(ctx, callContext, route, new WebSocketResponseSink(ctx), false);
         gatewayCall = newCall;
         newCall.begin(headers(), 0, null);
     }

@@ -101,6 +101,18 @@ final class GatewayTest {
     }
 
     @Test
+    void fromRelease35AServiceErrorHasATrailerOnlyOnRequest(@TempDir Path dir) throws Exception {
+        try (var newer = new RunningMember(dir, "--initial-cluster-release=3.5")) {
+            assertThat(newer.sendRaw(request("POST /v3/kv/range", "Connection: close\r\n", "{}")))
+                    .contains("Content-Length: ")
+                    .doesNotContain("Trailer")
+                    .endsWith("key is not provided\"}");
+            assertThat(newer.sendRaw(request("POST /v3/kv/range", "Connection: close\r\nTE: gzip, Trailers\r\n", "{}")))
+                    .endsWith("\r\n0\r\nGrpc-Trailer-Content-Type: application/grpc\r\n\r\n");
+        }
+    }
+
+    @Test
     void malformedRequestIsRejectedBeforeTheGrpcCall() throws IOException {
         assertThat(post("/v3beta/kv/range", "{\"key\":\"Zm9\"}")).isEqualTo("""
                         HTTP/1.1 400 Bad Request

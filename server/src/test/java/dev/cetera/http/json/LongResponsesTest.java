@@ -11,6 +11,7 @@ import dev.cetera.memory.ClientMemory;
 import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.ListenerSecurity;
 import dev.cetera.rpc.InProcessChannel;
+import dev.cetera.version.Releases;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -41,7 +42,9 @@ final class LongResponsesTest {
         GatewayServer(long ioTimeoutMillis) throws Exception {
 
             var channel = new InProcessChannel();
-            var gateway = new Gateway(channel, TestServer.LIMITS.maxMessageBytes(), 60_000);
+            // The JDK's client cannot read the errors of releases 3.3 and 3.4, which have a trailer.
+            var gateway = new Gateway(channel, TestServer.LIMITS.maxMessageBytes(), 60_000)
+                    .withRelease(() -> Releases.NEWEST);
             server = new TestServer(
                     new ConnectionTimeouts(10_000, 60_000, ioTimeoutMillis),
                     ListenerSecurity.NONE,
