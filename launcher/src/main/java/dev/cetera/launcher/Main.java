@@ -145,6 +145,7 @@ public final class Main {
             case Outcome.Proxy proxy -> ProxyProgram.run(proxy, Logs.install(err, systemd.stderrReader()), systemd);
             case Outcome.Dev dev -> DevCluster.run(dev, out, err);
             case Outcome.Run(var config, var notes) -> {
+                Logs.bufferUntilInstalled();
                 try (var sockets = new ClientSockets(config)) {
                     // First of all, because each refused connection lengthens a client's backoff.
                     sockets.tryListen();

@@ -20,6 +20,8 @@ public final class Logs {
     /// JDK loggers, which would add noise to every startup and shutdown at DEBUG level.
     private static final List<String> JDK = List.of("java", "javax", "jdk", "sun");
 
+    private static final EarlyRecords EARLY_RECORDS = new EarlyRecords();
+
     private final LineWriter writer;
     /// Strong references to the configured loggers. The log manager holds loggers weakly, so their levels would
     /// otherwise be lost.
@@ -46,6 +48,12 @@ public final class Logs {
         CONSOLE
     }
 
+    /// Buffers all records until the next [#install]. The JDK would print them in its own format.
+    public static void bufferUntilInstalled() {
+        LogManager.getLogManager().reset();
+        Logger.getLogger("").addHandler(EARLY_RECORDS);
+    }
+
     /// Replaces the root logger's handlers with one that writes the text format.
     ///
     /// @param out the destination of the lines
@@ -66,6 +74,7 @@ public final class Logs {
         var root = Logger.getLogger("");
         root.addHandler(logs.writer);
         logs.setLevel(LogLevel.INFO);
+        EARLY_RECORDS.replay();
         return logs;
     }
 

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.logging.LogManager;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -29,6 +30,19 @@ final class LogsTest {
         return out.toString(StandardCharsets.UTF_8)
                 .replaceAll("\\d{4}-\\d\\d-\\d\\dT[\\d:]{8}\\.\\d{6}(Z|[-+]\\d{4})", "TS")
                 .replaceAll("java:\\d+", "java:N");
+    }
+
+    @Test
+    void recordsFromBeforeTheInstallationGetItsFormatAndLevels() {
+        Logs.bufferUntilInstalled();
+        Logger.getLogger("io.netty.util").warning("no hardware address");
+        Logger.getLogger("library").warning("early");
+
+        assertThat(captureLog(Logs.Format.JSON, () -> {}))
+                .hasLineCount(1)
+                .startsWith("{\"level\":\"warn\"")
+                .contains("\"msg\":\"early\"");
+        assertThat(captureLog(Logs.Format.JSON, () -> {})).isEmpty();
     }
 
     @Test
