@@ -2,27 +2,54 @@ package dev.cetera.crypto;
 
 import com.amazon.corretto.crypto.provider.AmazonCorrettoCryptoProvider;
 import com.amazon.corretto.crypto.provider.SelfTestStatus;
+import java.security.Provider;
 import java.security.Security;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
-/// Makes the Amazon Corretto Crypto Provider (ACCP) the JVM's first security provider. The JDK's arithmetic is slow
-/// until C2 has compiled it, and ACCP's is native code. The TLS protocol, the validation of certificates and the
-/// algorithms that ACCP lacks remain the JDK's.
+/// Makes the JVM prefer the Amazon Corretto Crypto Provider (ACCP) for the algorithms of a [Scope]. The JDK's
+/// arithmetic is slow until C2 has compiled it, and ACCP's is native code. The TLS protocol, the validation of
+/// certificates and all other algorithms remain the JDK's. That includes ECDH, because ACCP cannot return its secret
+/// in the form that the TLS of JDK 27 requests. `docs/security.md` has the measurements.
 ///
 /// Providers belong to the whole JVM, so only Cetera's own programs call this class, and never an embedded member or
 /// the client. Thread-safe.
 public final class NativeCrypto {
+    /// The name of the installed provider.
+    public static final String PROVIDER_NAME = "CeteraNative";
+
+    /// The algorithms that ACCP computes.
+    public enum Scope {
+        /// RSA, ECDSA and Ed25519 signatures, for a server. C2 soon makes the JDK's AES as fast as ACCP's, which
+        /// keeps up to 32 KiB of heap for each connection.
+        SIGNATURES,
+        /// Also AES-GCM and SHA-256, for a program that has few connections and runs without C2.
+        SIGNATURES_AND_DATA;
+
+        private boolean includes(String type, String algorithm) {
+            var name = algorithm.toUpperCase(Locale.ROOT);
+            return switch (type) {
+                case "Signature" -> name.contains("RSA") || name.contains("ECDSA") || name.startsWith("ED");
+                // ACCP would convert a key of the JDK at each use.
+                case "KeyFactory" -> name.equals("RSA") || name.equals("EC");
+                case "Cipher" -> this == SIGNATURES_AND_DATA && name.equals("AES/GCM/NOPADDING");
+                case "MessageDigest" -> this == SIGNATURES_AND_DATA && name.equals("SHA-256");
+                default -> false;
+            };
+        }
+    }
+
     private NativeCrypto() {}
 
-    /// Installs the provider unless it is installed. Call this before loading a key, because ACCP would convert a key
-    /// of the JDK at each use.
+    /// Installs the provider unless it is installed. Call this before loading a key.
     ///
     /// @return the reason if the provider cannot be used; the JVM's providers are then unchanged
-    public static Optional<String> install() {
+    public static Optional<String> install(Scope scope) {
         try {
-            Accp.install();
+            Accp.install(scope);
             return Optional.empty();
         } catch (RuntimeException | LinkageError e) {
             return Optional.of(rootCause(e).toString());
@@ -39,14 +66,32 @@ public final class NativeCrypto {
     private static final class Accp {
         private static final long SELF_TEST_SECONDS = 2;
 
-        static synchronized void install() {
+        static synchronized void install(Scope scope) {
             var provider = AmazonCorrettoCryptoProvider.INSTANCE;
             if (provider.getLoadingError() == null && provider.getSelfTestStatus() == SelfTestStatus.NOT_RUN) {
                 // ACCP has submitted its self-tests to the common pool. Using it before they end would run them twice.
                 boolean _ = ForkJoinPool.commonPool().awaitQuiescence(SELF_TEST_SECONDS, TimeUnit.SECONDS);
             }
             provider.assertHealthy();
-            Security.insertProviderAt(provider, 1);
+            Security.insertProviderAt(new ScopedProvider(provider, scope), 1);
+        }
+    }
+
+    /// Offers those services of another provider that are in a scope.
+    @SuppressWarnings("serial") // never serialized
+    private static final class ScopedProvider extends Provider {
+        private final Provider delegate;
+        private final Scope scope;
+
+        ScopedProvider(Provider delegate, Scope scope) {
+            super(PROVIDER_NAME, delegate.getVersionStr(), "Selected algorithms of " + delegate.getName());
+            this.delegate = delegate;
+            this.scope = scope;
+        }
+
+        @Override
+        public @Nullable Service getService(String type, String algorithm) {
+            return scope.includes(type, algorithm) ? delegate.getService(type, algorithm) : null;
         }
     }
 }

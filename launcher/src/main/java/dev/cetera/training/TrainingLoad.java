@@ -58,7 +58,7 @@ final class TrainingLoad {
     /// @param args the certificate directory, the addresses of a single member without and with mutual TLS,
     ///     and those of a cluster's members with mutual TLS
     static void main(String[] args) throws InterruptedException, ExecutionException {
-        var _ = NativeCrypto.install();
+        var _ = NativeCrypto.install(NativeCrypto.Scope.SIGNATURES_AND_DATA);
         var singleMember = List.of(Endpoint.of(args[1], false), Endpoint.of(args[2], true));
         var cluster = List.of(args).subList(3, args.length).stream()
                 .map(address -> Endpoint.of(address, true))

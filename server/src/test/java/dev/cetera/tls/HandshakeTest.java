@@ -23,6 +23,7 @@ import java.security.cert.Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -322,6 +323,35 @@ class HandshakeTest {
         assertRejected(
                 () -> handshake(listenerTls, clientTls(website)),
                 UNVERIFIED + "x509: certificate specifies an incompatible key usage");
+    }
+
+    @Test
+    void everyEllipticCurveKeyExchangeOfTheJdkSucceeds() throws Exception {
+        var allocator = UnpooledByteBufAllocator.DEFAULT;
+        var groups = Stream.of(SSLContext.getDefault().getDefaultSSLParameters().getNamedGroups())
+                .filter(group -> !group.startsWith("ffdhe"))
+                .toList();
+        assertThat(groups).contains("x25519", "secp256r1", "secp384r1");
+        for (var group : groups) {
+            for (var protocol : group.contains("MLKEM") ? List.of("TLSv1.3") : List.of("TLSv1.3", "TLSv1.2")) {
+                var serverEngine = serverTls(tlsConfig(server))
+                        .newHandler(allocator, ServerTls.Protocols.HTTP_1, Runnable::run, 1000)
+                        .engine();
+                var clientEngine = clientTls(client)
+                        .newHandler(allocator, Runnable::run, "127.0.0.1", 2380, 1000)
+                        .engine();
+                var parameters = clientEngine.getSSLParameters();
+                parameters.setProtocols(new String[] {protocol});
+                // In TLS 1.2, the list must also have the curve of the certificates.
+                parameters.setNamedGroups(
+                        Stream.of(group, "secp256r1").distinct().toArray(String[]::new));
+                clientEngine.setSSLParameters(parameters);
+
+                handshake(clientEngine, serverEngine, ByteBuffer.allocate(1 << 16));
+
+                assertThat(serverEngine.getSession().getProtocol()).as(group).isEqualTo(protocol);
+            }
+        }
     }
 
     @Test

@@ -55,9 +55,9 @@ public @interface WithEachCryptoProvider {
 
         @Override
         public void beforeClassTemplateInvocation(ExtensionContext context) throws GeneralSecurityException {
-            Security.removeProvider(NATIVE);
+            Security.removeProvider(NativeCrypto.PROVIDER_NAME);
             if (context.getDisplayName().equals(NATIVE)) {
-                assertThat(NativeCrypto.install()).isEmpty();
+                assertThat(NativeCrypto.install(NativeCrypto.Scope.SIGNATURES)).isEmpty();
             }
             assertProviderOf(context);
         }
@@ -68,7 +68,7 @@ public @interface WithEachCryptoProvider {
             try {
                 assertProviderOf(context);
             } finally {
-                Security.removeProvider(NATIVE);
+                Security.removeProvider(NativeCrypto.PROVIDER_NAME);
             }
         }
 

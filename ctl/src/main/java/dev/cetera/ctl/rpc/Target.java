@@ -128,7 +128,7 @@ public record Target(
             return null;
         }
         // A failure only makes the handshake slower, and scripts compare a command's output with etcdctl's.
-        var _ = NativeCrypto.install();
+        var _ = NativeCrypto.install(NativeCrypto.Scope.SIGNATURES_AND_DATA);
         return encryption.context();
     }
 
