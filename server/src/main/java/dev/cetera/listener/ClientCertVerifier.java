@@ -1,5 +1,6 @@
 package dev.cetera.listener;
 
+import dev.cetera.net.ConnectionLimit;
 import dev.cetera.net.TlsState;
 import dev.cetera.tls.ServerTls;
 import dev.cetera.tls.TlsException;
@@ -84,6 +85,7 @@ final class ClientCertVerifier extends ChannelInboundHandlerAdapter {
         }
         decided = true;
         TlsState.setSession(ctx.channel(), session);
+        ConnectionLimit.markCertificates(ctx.channel(), ServerTls.peerCertificates(session));
         var onClose = tls.onAdmitted(session);
         var _ = ctx.channel().closeFuture().addListener(_ -> onClose.run());
         ctx.pipeline().addAfter(ctx.name(), null, handlerFactory.handler(session));

@@ -12,10 +12,12 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.AttributeKey;
 import java.lang.management.ManagementFactory;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -50,7 +52,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     /// The estimated heap usage of an idle connection. Its calls count against other budgets.
     private static final long CONNECTION_BYTES = 9 << 10;
 
-    /// What TLS adds to that.
+    /// What TLS adds to that, without the client's certificates.
     private static final long TLS_BYTES = 7 << 10;
 
     /// The time that a connection has to send its first request before it can be evicted.
@@ -83,6 +85,8 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
 
         /// What the connections use for TLS.
         private final AtomicLong tlsBytes = new AtomicLong();
+
+        private final CertificateMemory certificates = new CertificateMemory(tlsBytes);
 
         /// How often a listening channel has stopped accepting.
         private final AtomicLong pauses = new AtomicLong();
@@ -286,6 +290,16 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         if (connectionCounter != null) {
             connectionCounter.tlsBytes.addAndGet(TLS_BYTES);
             var _ = connection.closeFuture().addListener(_ -> connectionCounter.tlsBytes.addAndGet(-TLS_BYTES));
+        }
+    }
+
+    /// Counts the memory for the certificates that a connection has presented, until it closes.
+    public static void markCertificates(Channel connection, List<X509Certificate> chain) {
+        var connectionCounter = connection.attr(COUNTER_KEY).get();
+        if (connectionCounter != null) {
+            var certificates = connectionCounter.certificates;
+            chain.forEach(certificates::retain);
+            var _ = connection.closeFuture().addListener(_ -> chain.forEach(certificates::release));
         }
     }
 

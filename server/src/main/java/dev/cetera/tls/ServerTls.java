@@ -166,7 +166,7 @@ public final class ServerTls {
     }
 
     /// Returns the remote certificate chain, leaf first, or an empty list if none was presented.
-    static List<X509Certificate> peerCertificates(SSLSession session) {
+    public static List<X509Certificate> peerCertificates(SSLSession session) {
         try {
             Certificate[] certificates = session.getPeerCertificates();
             return Arrays.stream(certificates).map(X509Certificate.class::cast).toList();

@@ -12,6 +12,7 @@ import dev.cetera.listener.MuxListener;
 import dev.cetera.logs.LogLines;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.testkit.Await;
+import dev.cetera.tls.TestCa;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -22,6 +23,7 @@ import io.netty.util.ReferenceCountUtil;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +32,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class ConnectionLimitTest {
     private final EmbeddedChannel serverChannel = new EmbeddedChannel();
@@ -158,6 +161,24 @@ class ConnectionLimitTest {
         advanceTime(ConnectionLimit.GRACE_NANOS / 2);
         assertThat(smallLimit.usedBytes()).isEqualTo(1 << 12);
         assertThat(serverChannel.config().isAutoRead()).isTrue();
+    }
+
+    @Test
+    void aCertificateCountsOnceUntilItsLastConnectionCloses(@TempDir Path directory) {
+        var chain = List.of(new TestCa(directory, "ca").certificate());
+        var first = connect();
+        var second = connect();
+        long connectionBytes = limit.usedBytes() / 2;
+
+        ConnectionLimit.markCertificates(first, chain);
+        long certificateBytes = limit.usedBytes() - 2 * connectionBytes;
+        ConnectionLimit.markCertificates(second, chain);
+
+        assertThat(certificateBytes).isGreaterThan(3 << 10);
+        var _ = first.close();
+        assertThat(limit.usedBytes()).isEqualTo(connectionBytes + certificateBytes);
+        var _ = second.close();
+        assertThat(limit.usedBytes()).isZero();
     }
 
     @Test
