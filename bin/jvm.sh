@@ -16,8 +16,6 @@ deferred_compilation=(
   -XX:Tier0InvokeNotifyFreqLog=8 -XX:Tier0BackedgeNotifyFreqLog=12
   # The same before C2; the defaults are 11 and 14. With more, a light load stays in C1's slower code for too long.
   -XX:Tier2InvokeNotifyFreqLog=15 -XX:Tier2BackedgeNotifyFreqLog=19
-  # A method that the training has only inlined would stay in the interpreter a hundred times as long as another.
-  -XX:Tier0ProfileDelayFactor=2
   # A fifth less C1 time: the methods that it would inline reach their own first notification anyway.
   -XX:C1MaxInlineSize=15 -XX:C1MaxInlineLevel=4
 )
@@ -60,9 +58,14 @@ server_tuning=(
 
 # True on a JDK that the tuning and the AOT cache were tried on. Another may have dropped an option and refuse to start.
 is_tried_jdk() {
+  is_jdk 25 26 27
+}
+
+# True if the JDK has one of the major versions $@.
+is_jdk() {
   local major
-  read_jdk_major "$JAVA_HOME"
-  [ "$major" = 25 ]
+  read_jdk_major "${JAVA_HOME:-}"
+  [[ " $* " == *" $major "* ]]
 }
 
 # Adds its arguments to `jvm` on such a JDK.
@@ -107,6 +110,8 @@ jvm_options() {
         -Djdk.tls.rejectClientInitiatedRenegotiation=true
       )
       tune "${g1_tuning[@]}" "${server_tuning[@]}"
+      # The option was renamed, and the old name prints a warning.
+      if is_jdk 27; then jvm=("${jvm[@]/InitiatingHeapOccupancyPercent/G1IHOP}"); fi
       ;;
     ctl)
       jvm+=(
@@ -329,6 +334,9 @@ add_cache() {
   # checksums first, which takes it a tenth of a second, and goes on without a cache. A command would need half as long again.
   [ "$1" != launcher ] || jvm+=(-XX:+VerifySharedSpaces)
   [ "$1" != launcher ] || jvm+=("${deferred_compilation[@]}")
+  # A method that the training has only inlined would stay in the interpreter a hundred times as long as another.
+  # Later JDKs lack the option.
+  if [ "$1" = launcher ] && is_jdk 25; then jvm+=(-XX:Tier0ProfileDelayFactor=2); fi
 }
 
 # Makes the caches of the programs as they are built now. For the tests, which start them as users do, but must not build.

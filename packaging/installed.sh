@@ -2,9 +2,10 @@
 # Replaces the functions of jvm.sh that assume a checkout. `home` is the installation directory.
 # The launcher and the AOT training both source it, because a cache is valid for one class path only.
 
-# The runtime is linked from such a JDK.
-is_tried_jdk() {
-  true
+# bin/package links the runtime from this JDK.
+read_jdk_major() {
+  # shellcheck disable=SC2034 # the caller reads it
+  major=25
 }
 
 # The native libraries are beside the runtime's own.

@@ -12,6 +12,8 @@ import java.time.Instant;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// What the launcher scripts, such as `bin/cetera`, do before they start Java.
 class ScriptsTest {
@@ -242,10 +244,39 @@ class ScriptsTest {
 
     @Test
     void untestedJdkGetsNoTuningFlags() throws Exception {
-        withPrintingJdk(26);
+        withPrintingJdk(99);
         assertThat(launch("", "cetera") + launch("", "lab compare"))
                 .contains("-XX:+UseG1GC", "-XX:+ExitOnOutOfMemoryError")
                 .doesNotContain("Experimental", "-XX:G1", "FreqInlineSize", "CompactObjectHeaders", "TrimNative");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {25, 26, 27})
+    void triedJdkGetsTheTuningAndAnAotCache(int major) throws Exception {
+        withPrintingJdk(major);
+        assertThat(run("""
+                unset CETERA_BUILD NOTIFY_SOCKET
+                JAVA_HOME=$root/jdk
+                rehearse_launcher() { touch launcher/target/cetera-launcher.aot; }
+                jvm_options launcher
+                use_cache launcher
+                echo "${jvm[*]}"
+                """)).contains("-XX:G1HeapRegionSize=1m", "-XX:AOTCache=", "-XX:Tier2InvokeNotifyFreqLog=15");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"launcher", "ctl", "lab"})
+    void theRunningJdkAcceptsAllOptionsWithoutAWarning(String module) throws Exception {
+        assertThat(run("""
+                unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
+                JAVA_HOME='%s' module=%s
+                jvm_options $module
+                if is_tried_jdk; then add_cache $module pom.xml; fi
+                if [ $module = launcher ]; then default_heap; fi
+                "$JAVA_HOME/bin/java" "${jvm[@]}" -XX:-IgnoreUnrecognizedVMOptions --version
+                """.formatted(System.getProperty("java.home"), module)))
+                .doesNotContainIgnoringCase("warning")
+                .endsWith("exit 0");
     }
 
     @Test
