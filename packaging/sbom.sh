@@ -11,6 +11,7 @@ write_sbom() {
     --arg java "$(jdk_property JAVA_RUNTIME_VERSION)" --arg vendor "$(jdk_property IMPLEMENTOR)" "${boms[@]}" >"$work/sbom.json"
   jq 'del(.components[].licenses[]?.license?.text)' "$work/sbom.json" >"$tree/sbom.cdx.json"
   write_licenses
+  write_aws_lc_licenses
 }
 
 jdk_property() {
@@ -31,4 +32,11 @@ write_licenses() {
     while read -r id text; do base64 --decode <<<"$text" >"$tree/licenses/$id.txt"; done
   (cd "$work/classes" && find . -type f -ipath '*/META-INF/*' \( -ipath '*licen[cs]e*' -o -iname 'notice*' \) ! -path './cetera-*' \
     -exec cp --parents -t "$tree/licenses" {} +)
+}
+
+# ACCP's jar lacks the licences of AWS-LC, so their texts come from the SPDX list in CycloneDX's library.
+write_aws_lc_licenses() {
+  quietly maven_on_copy --non-recursive dependency:unpack -Dartifact=org.cyclonedx:cyclonedx-core-java:9.0.5 \
+    "-DoutputDirectory=$work/spdx" '-Dmdep.unpack.includes=licenses/*.txt'
+  install -D -m 644 -t "$tree/licenses/aws-lc" "$work"/spdx/licenses/{Apache-2.0,ISC,MIT,OpenSSL,SSLeay-standalone}.txt
 }

@@ -172,6 +172,12 @@ class ArchiveInteropTest {
     }
 
     @Test
+    void theLicencesOfTheNativeLibraryAreShipped() throws Exception {
+        assertThat(sandbox.run("cd \"$1\"/licenses/aws-lc; cat ISC.txt MIT.txt OpenSSL.txt SSLeay*.txt", HOME))
+                .contains("ISC License", "MIT License", "The OpenSSL Project", "Eric Young");
+    }
+
+    @Test
     void theManualLinksOnlyToItsOwnFiles() throws Exception {
         var links = sandbox.run("""
                 cd "$1/share/doc/cetera"
