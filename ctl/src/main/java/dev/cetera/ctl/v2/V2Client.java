@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
@@ -212,10 +213,16 @@ final class V2Client implements AutoCloseable {
             when root instanceof UnresolvedAddressException ->
                 new ConnectException("dial tcp: lookup " + uri.getHost() + ": no such host");
             case ConnectException _ ->
-                new ConnectException("dial tcp " + uri.getAuthority() + ": connect: "
-                        + Objects.requireNonNullElse(root.getMessage(), "connection refused"));
+                new ConnectException("dial tcp " + uri.getAuthority() + ": connect: " + systemError(root));
             default -> new IOException(Objects.requireNonNullElse(failure.getMessage(), failure.toString()), failure);
         };
+    }
+
+    /// For a refused connection, JDK 25 has no message, and JDK 27 has `Connection refused (connect failed)`.
+    private static String systemError(Throwable failure) {
+        return Objects.requireNonNullElse(failure.getMessage(), "connection refused")
+                .replace(" (connect failed)", "")
+                .toLowerCase(Locale.ROOT);
     }
 
     private static Throwable rootCause(Throwable failure) {
