@@ -75,9 +75,17 @@ maven() {
     mvn -B -ntp -Dstyle.color=never -f "$root/pom.xml" "$@"
 }
 
+# Runs awk on each line as it arrives. mawk, which is Debian's default, would wait until its buffer is full.
+awk_unbuffered() {
+  case $(awk -W version 2>&1 </dev/null) in
+    mawk*) awk -W interactive "$@" ;;
+    *) awk "$@" ;;
+  esac
+}
+
 # Of Maven's output: what is under way, and what is wrong.
 maven_progress() {
-  awk '/Building Cetera [a-z]/ { sub(/^\[INFO\] Building /, ""); print "  " $0; fflush() }
+  awk_unbuffered '/Building Cetera [a-z]/ { sub(/^\[INFO\] Building /, ""); print "  " $0; fflush() }
        /^\[ERROR\]|^\[FATAL\]|^\[WARNING\] .*\.java:|^Error|^The JAVA_HOME/ { print; fflush() }'
 }
 
