@@ -7,13 +7,14 @@
 %global _buildhost localhost
 # The runtime's own libraries are private.
 %global __requires_exclude ^lib(java|jli|jvm|net|nio)[.]so
+# "AutoProv: no" would also drop config(cetera), which the package requires of itself.
+%global __provides_exclude_from ^/usr/
 
 Name: cetera
 Version: %{cetera_version}
-Release: 1
+Release: %{cetera_release}
 Summary: Distributed key-value store compatible with etcd
 License: Apache-2.0 AND GPL-2.0-only WITH Classpath-exception-2.0
-AutoProv: no
 Provides: user(cetera) group(cetera)
 Requires: coreutils sed
 Requires(pre): /usr/sbin/useradd

@@ -41,13 +41,13 @@ build_deb() {
   cp "$files/copyright" "$doc"
   chmod a-x "$deb"/usr/lib/cetera/runtime/lib/{,server/}*.so
   install -D -m 644 "$files/lintian-overrides" "$deb/usr/share/lintian/overrides/cetera"
-  printf 'cetera (%s) unstable; urgency=medium\n\n  * Cetera %s.\n\n -- %s  %s\n' "$deb_version" "$version" "$maintainer" \
-    "$(date --rfc-email --date="@$SOURCE_DATE_EPOCH")" | gzip -9n >"$doc/changelog.gz"
+  printf 'cetera (%s) unstable; urgency=medium\n\n  * Cetera %s.\n\n -- %s  %s\n' "$deb_version$snapshot_suffix" "$version" \
+    "$maintainer" "$(date --rfc-email --date="@$SOURCE_DATE_EPOCH")" | gzip -9n >"$doc/changelog.gz"
 
   depends=$(runtime_dependencies)
   cat - "$files/control" >"$work/control" <<EOF
 Package: cetera
-Version: $deb_version
+Version: $deb_version$snapshot_suffix
 Architecture: $arch
 Maintainer: $maintainer
 Installed-Size: $(find "$deb" -type f -printf '%s\n' | awk '{ kib += int(($1 + 1023) / 1024) } END { print kib }')

@@ -6,6 +6,8 @@ import dev.cetera.lab.cluster.AgeKeyFile;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.TestScope;
 import dev.cetera.version.Releases;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -47,8 +49,7 @@ class DebianInteropTest {
     @Test
     void debianServiceRunsAndPurgeKeepsTheData() throws Exception {
         var sandbox = newSandboxWithPackage();
-        assertThat(sandbox.run("systemd-analyze verify --man=no cetera.service 2>&1"))
-                .isEmpty();
+        assertThat(sandbox.run("systemd-analyze verify cetera.service 2>&1")).isEmpty();
         sandbox.run("systemd-analyze security --offline=true --threshold=20 cetera.service");
         assertThat(sandbox.run("stat -c '%U %a' /var/lib/cetera")).isEqualTo("cetera 700");
         assertThat(sandbox.run("dpkg --listfiles cetera"))
@@ -63,7 +64,7 @@ class DebianInteropTest {
 
         assertThat(sandbox.run("""
                 systemctl --root=/ --quiet enable cetera.service cetera-backup.service
-                dpkg --purge cetera >&2
+                apt-get purge --yes cetera >&2
                 find /etc /usr/bin /usr/lib /usr/share -maxdepth 4 -name 'cetera*'
                 """)).isEmpty();
         install(sandbox);
@@ -72,9 +73,30 @@ class DebianInteropTest {
     }
 
     @Test
+    void aLaterCommitIsAnUpgradeThatKeepsSettingsAndData() throws Exception {
+        var sandbox = scope.closing(new Sandbox(scope.directory()));
+        install(sandbox, Packages.copyOfEarlierCommit(".deb", scope.directory()));
+        var version = "dpkg-query --show --showformat='${Version}' cetera";
+        var earlierVersion = sandbox.run(version);
+        sandbox.run("echo ETCD_NAME=kept >>/etc/default/cetera");
+        var earlier = start(sandbox, "cetera");
+        sandbox.run("ceteractl put key value");
+
+        install(sandbox);
+
+        sandbox.run("dpkg --compare-versions \"$1\" lt \"$2\"", earlierVersion, sandbox.run(version));
+        earlier.terminate();
+        var member = start(sandbox, "cetera");
+        assertThat(Files.readString(Path.of("/proc/" + member.server().pid() + "/maps")))
+                .contains("launcher.aot");
+        assertThat(sandbox.run("ceteractl get key; tail -n 1 /etc/default/cetera"))
+                .isEqualTo("key\nvalue\nETCD_NAME=kept");
+    }
+
+    @Test
     void backupServiceUsesTheSettingsInItsDefaultsFile() throws Exception {
         var sandbox = newSandboxWithPackage();
-        assertThat(sandbox.run("systemd-analyze verify --man=no cetera-backup.service 2>&1"))
+        assertThat(sandbox.run("systemd-analyze verify cetera-backup.service 2>&1"))
                 .isEmpty();
         sandbox.run("systemd-analyze security --offline=true --threshold=20 cetera-backup.service");
         assertThat(sandbox.run("stat -c '%U %a' /etc/default/cetera-backup")).isEqualTo("root 600");
@@ -112,7 +134,7 @@ class DebianInteropTest {
 
         assertThat(sandbox.run("""
                 install -D -m 644 -t /etc/systemd/system/etcd.service.d /usr/share/cetera/replace-etcd.conf
-                systemd-analyze verify --man=no etcd.service 2>&1
+                systemd-analyze verify etcd.service 2>&1
                 """)).isEmpty();
         var cetera = start(sandbox, "etcd");
         assertThat(cetera.server().info().command().orElseThrow()).endsWith("/usr/lib/cetera/runtime/bin/java");
@@ -133,7 +155,7 @@ class DebianInteropTest {
                 rm -f /usr/sbin/policy-rc.d
                 printf '#!/bin/sh\\n[ "$1" != try-restart ] || exec sleep 3600\\n' >/usr/local/sbin/systemctl
                 chmod +x /usr/local/sbin/systemctl
-                PATH=/usr/local/sbin:$PATH timeout 300 dpkg --no-triggers --install "$1" 2>&1
+                PATH=/usr/local/sbin:$PATH timeout 300 dpkg --install "$1" 2>&1
                 """, Packages.inSandbox(".deb"))).contains("cetera.service is not ready");
         assertThat(sandbox.run("dpkg --status cetera")).contains("Status: install ok installed");
     }
@@ -145,7 +167,11 @@ class DebianInteropTest {
     }
 
     private static void install(Sandbox sandbox) throws Exception {
-        sandbox.run("dpkg --no-triggers --install \"$1\"", Packages.inSandbox(".deb"));
+        install(sandbox, Packages.inSandbox(".deb"));
+    }
+
+    private static void install(Sandbox sandbox, String file) throws Exception {
+        sandbox.run("DEBIAN_FRONTEND=noninteractive apt-get install --yes \"$1\"", file);
     }
 
     /// Starts a unit's command, and waits for its notification.

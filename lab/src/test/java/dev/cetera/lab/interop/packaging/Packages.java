@@ -4,6 +4,7 @@ import dev.cetera.lab.cluster.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// that the system property `cetera.packages` names. Thread-safe.
 final class Packages {
     private static @Nullable Job build;
+    private static @Nullable Job earlierBuild;
 
     private Packages() {}
 
@@ -19,34 +21,47 @@ final class Packages {
         if (configuredDir != null) {
             return Program.repository().resolve(configuredDir);
         }
-        var target = Files.createDirectories(Program.repository().resolve("lab/target"));
-        var output = target.resolve("packages");
+        var output = Program.repository().resolve("lab/target/packages");
         if (build == null) {
-            var script = Program.repository().resolve("bin/package").toString();
-            build = new Job(
-                    target,
-                    List.of(
-                            "env",
-                            "CETERA_BUILD=never",
-                            script,
-                            "--output",
-                            output.toString(),
-                            "deb",
-                            "rpm",
-                            "image",
-                            "chart"));
+            build = startBuild(output, List.of(), "deb", "rpm", "image", "chart");
         }
         var _ = build.result();
         return output;
     }
 
+    /// Copies a host package of the same sources, but with the time of an earlier commit, to a sandbox's directory.
+    ///
+    /// @return its path in the [Sandbox]
+    static synchronized String copyOfEarlierCommit(String suffix, Path sharedDirectory)
+            throws IOException, InterruptedException {
+        var output = Program.repository().resolve("lab/target/earlier-packages");
+        if (earlierBuild == null) {
+            earlierBuild = startBuild(output, List.of("SOURCE_DATE_EPOCH=1780000000"), "deb", "rpm");
+        }
+        var _ = earlierBuild.result();
+        Files.copy(file(output, suffix), sharedDirectory.resolve("earlier" + suffix));
+        return "/shared/earlier" + suffix;
+    }
+
+    private static Job startBuild(Path output, List<String> variables, String... parts) throws IOException {
+        var command = new ArrayList<>(List.of("env", "CETERA_BUILD=never"));
+        command.addAll(variables);
+        command.addAll(List.of(Program.repository().resolve("bin/package").toString(), "--output", output.toString()));
+        command.addAll(List.of(parts));
+        return new Job(Files.createDirectories(Program.repository().resolve("lab/target")), command);
+    }
+
     /// Returns the file of the last build whose name has this ending.
     static Path file(String suffix) throws IOException, InterruptedException {
-        return Files.readAllLines(directory().resolve("SHA256SUMS")).stream()
+        return file(directory(), suffix);
+    }
+
+    private static Path file(Path directory, String suffix) throws IOException {
+        return Files.readAllLines(directory.resolve("SHA256SUMS")).stream()
                 .filter(line -> line.endsWith(suffix))
                 .map(line -> line.substring(line.indexOf("  ") + 2))
                 .findFirst()
-                .map(directory()::resolve)
+                .map(directory::resolve)
                 .orElseThrow();
     }
 

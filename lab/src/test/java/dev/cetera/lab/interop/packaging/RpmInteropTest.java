@@ -3,39 +3,61 @@ package dev.cetera.lab.interop.packaging;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.testkit.TestScope;
 import dev.cetera.version.Releases;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// The RPM, and the launchers that installers copy. The machine has no RPM database, so dependencies are not checked.
+/// The RPM under `dnf`, and the launchers that installers copy.
 @Tag("interop")
 @Tag("release")
 class RpmInteropTest {
     private static final String READY_URL = "http://127.0.0.1:2379/readyz";
 
-    /// Installs an earlier package with the same scriptlets and settings, whose `etcd` only prints a word.
-    private static final String INSTALL_EARLIER = """
+    /// Records in the empty RPM database what the base packages of a distribution provide. The libraries' names and
+    /// symbol versions are those of this machine's files, and not taken from the package under test.
+    private static final String RECORD_BASE_SYSTEM = """
+            {
+              printf '%s\\n' 'Name: base' 'Version: 1' 'Release: 1' 'Summary: base' 'License: none'
+              echo 'Provides: system-release(releasever) = 1'
+              echo 'Provides: coreutils sed /bin/sh /bin/bash /usr/bin/env /usr/sbin/useradd rtld(GNU_HASH)'
+              /usr/lib/rpm/elfdeps --provides /lib/*-linux-gnu/{ld-linux*,lib{c,dl,m,pthread,rt,z,gcc_s,stdc++}}.so.? |
+                sed 's/^/Provides: /'
+              printf '%s\\n' %description %files
+            } >/tmp/base.spec
+            rpmbuild -bb -D '_topdir /tmp/base' /tmp/base.spec
+            rpm --install /tmp/base/RPMS/*/*.rpm
+            """;
+
+    /// Builds a package with the version that snapshots had before it contained the commit's time. It has the same
+    /// scriptlets and settings, and its `etcd` only prints a word.
+    private static final String BUILD_EARLIER = """
             mkdir /tmp/files && cd /tmp/files
             rpm2archive --nocompression - <"$1" | tar --extract --exclude=runtime --exclude=jars --exclude='*.aot'
             printf '#!/bin/sh\\necho earlier' >usr/lib/cetera/bin/etcd
-            rpmbuild -bb -D '_topdir /tmp/rpm' -D 'cetera_files /tmp/files' -D 'cetera_version 0' /shared/cetera.spec
-            rpm --install --nodeps /tmp/rpm/RPMS/*/*.rpm
+            rpmbuild -bb -D '_topdir /tmp/rpm' -D 'cetera_files /tmp/files' -D 'cetera_version 0.1.0~SNAPSHOT' \
+              -D 'cetera_release 1' /shared/cetera.spec
+            mv /tmp/rpm/RPMS/*/*.rpm /tmp/earlier.rpm
             """;
 
     @RegisterExtension
     final TestScope scope = new TestScope();
 
     @Test
-    void serviceRunsAndRemovalKeepsTheData() throws Exception {
-        var sandbox = scope.closing(new Sandbox(scope.directory()));
+    void serviceRunsAfterAnUpgradeAndRemovalKeepsTheData() throws Exception {
+        var sandbox = newSandbox();
+        install(sandbox, Packages.copyOfEarlierCommit(".rpm", scope.directory()));
         installOrUpgrade(sandbox);
-        assertThat(sandbox.run(
-                        "rpm --verify --nodeps cetera; stat -c '%U %a' /var/lib/cetera /etc/default/cetera-backup"))
+        assertThat(sandbox.run("rpm --query cetera"))
+                .isEqualTo(sandbox.run("rpm --query --package \"$1\"", Packages.inSandbox(".rpm")));
+        assertThat(sandbox.run("rpm --query --provides cetera").lines()).allMatch(line -> line.contains("cetera"));
+        assertThat(sandbox.run("rpm --verify cetera; stat -c '%U %a' /var/lib/cetera /etc/default/cetera-backup"))
                 .isEqualTo("cetera 700\nroot 600");
         assertThat(sandbox.run("rpm --query --requires cetera").lines().filter(line -> line.startsWith("lib")))
                 .isNotEmpty()
@@ -47,7 +69,7 @@ class RpmInteropTest {
         sandbox.run("ceteractl put key value");
         member.terminate();
 
-        assertThat(sandbox.run("rpm --erase cetera; find /etc /usr -maxdepth 5 -name 'cetera*'"))
+        assertThat(sandbox.run("dnf --assumeyes remove cetera >&2; find /etc /usr -maxdepth 5 -name 'cetera*'"))
                 .isEmpty();
         installOrUpgrade(sandbox);
         sandbox.awaitHealthy(sandbox.start(DebianInteropTest.START_UNIT, "cetera"), READY_URL);
@@ -59,11 +81,12 @@ class RpmInteropTest {
         Files.copy(
                 Program.repository().resolve("packaging/cetera.spec"),
                 scope.directory().resolve("cetera.spec"));
-        var sandbox = scope.closing(new Sandbox(scope.directory()));
+        var sandbox = newSandbox();
         var release = Objects.requireNonNull(Releases.byName("3.5")).text();
         sandbox.run("tar -C /usr/local/bin --strip-components=1 -xf /packages/etcd-v$1-linux-*.tar.gz", release);
         assertThat(sandbox.run("! /usr/local/bin/etcd 2>&1")).contains("install its Debian package or RPM");
-        sandbox.run(INSTALL_EARLIER, Packages.inSandbox(".rpm"));
+        sandbox.run(BUILD_EARLIER, Packages.inSandbox(".rpm"));
+        install(sandbox, "/tmp/earlier.rpm");
         assertThat(sandbox.run("/usr/local/bin/etcd")).isEqualTo("earlier");
         sandbox.run("echo kept | tee /etc/default/cetera /var/lib/cetera/data");
 
@@ -87,7 +110,35 @@ class RpmInteropTest {
                 .isEqualTo("OK");
     }
 
+    @Test
+    void etcdctlOfThe33ArchiveDefaultsToTheV2ApiAsGoEtcdctl33Does() throws Exception {
+        Files.copy(
+                ReferencePrograms.path("etcd-3.3", "etcdctl"), scope.directory().resolve("etcdctl"));
+        var sandbox = newSandbox();
+        installOrUpgrade(sandbox);
+        sandbox.run("tar -C /usr/local/bin --strip-components=1 -xf /packages/etcd-v3.3.*.tar.gz");
+        sandbox.awaitHealthy(sandbox.start("cd /srv; exec /usr/local/bin/etcd"), READY_URL);
+
+        for (var etcdctl : List.of("/shared/etcdctl", "/usr/local/bin/etcdctl")) {
+            assertThat(sandbox.run("$1 set /key v2; ETCDCTL_API=3 $1 put /key v3", etcdctl))
+                    .isEqualTo("v2\nOK");
+            assertThat(sandbox.run("$1 get /key; ETCDCTL_API=3 $1 get /key", etcdctl))
+                    .isEqualTo("v2\n/key\nv3");
+        }
+        assertThat(sandbox.run("/usr/local/bin/etcdutl version")).startsWith("etcdutl version: 3.3");
+    }
+
+    private Sandbox newSandbox() throws Exception {
+        var sandbox = scope.closing(new Sandbox(scope.directory()));
+        sandbox.run(RECORD_BASE_SYSTEM);
+        return sandbox;
+    }
+
     private static void installOrUpgrade(Sandbox sandbox) throws Exception {
-        sandbox.run("rpm --upgrade --nodeps \"$1\"", Packages.inSandbox(".rpm"));
+        install(sandbox, Packages.inSandbox(".rpm"));
+    }
+
+    private static void install(Sandbox sandbox, String file) throws Exception {
+        sandbox.run("dnf --assumeyes install \"$1\"", file);
     }
 }
