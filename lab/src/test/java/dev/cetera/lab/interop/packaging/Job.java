@@ -3,13 +3,13 @@ package dev.cetera.lab.interop.packaging;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /// A child process whose output goes to files. Confined to the test's thread.
 final class Job {
-    private static final long TIMEOUT_MINUTES = 15;
+    private static final Duration TIMEOUT = Duration.ofMinutes(15);
 
     private final List<String> command;
     private final Path out;
@@ -45,7 +45,11 @@ final class Job {
 
     /// Waits for the end.
     int exitCode() throws IOException, InterruptedException {
-        if (!process.waitFor(TIMEOUT_MINUTES, TimeUnit.MINUTES)) {
+        return exitCode(TIMEOUT);
+    }
+
+    int exitCode(Duration timeout) throws IOException, InterruptedException {
+        if (!process.waitFor(timeout)) {
             kill();
             throw new AssertionError(command + " did not end:\n" + log());
         }
