@@ -404,7 +404,8 @@
     </plugins>
   </build>
 
-  <!-- "analysis" and "format" are on unless -Dquick is given, as the launchers in bin/ do. -->
+  <!-- "analysis" and "format" are on unless -Dquick is given, as the launchers in bin/ do. Both use the compiler's
+       internals, so each is limited to the JDKs that it supports. bin/test reports what is skipped. -->
   <profiles>
     <profile>
       <id>analysis</id>
@@ -412,6 +413,7 @@
         <property>
           <name>!quick</name>
         </property>
+        <jdk>[25,28)</jdk>
       </activation>
       <build>
         <plugins>
@@ -463,6 +465,7 @@
         <property>
           <name>!quick</name>
         </property>
+        <jdk>[25,27)</jdk>
       </activation>
       <build>
         <plugins>
