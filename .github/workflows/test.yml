@@ -15,20 +15,26 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        command: >-
-          ${{ fromJSON(github.event_name == 'schedule' && '["bin/test --release"]' || '["bin/test", "bin/test --interop"]') }}
+        include: >-
+          ${{ fromJSON(github.event_name == 'schedule'
+          && '[{"command": "bin/test --release"}, {"command": "bin/test", "jdk": "newest"}]'
+          || '[{"command": "bin/test"}, {"command": "bin/test --interop"}]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: ${{ github.event_name == 'schedule' && 240 || 90 }}
     # The tests use Debian 12's etcd 3.4, and create mount and network namespaces.
     container:
       image: golang:1.26-bookworm
       options: --privileged --init --volume /tmp
     steps:
       - uses: actions/checkout@v5
+      # A JDK is released every March and September, and builds of it exist a month later. JDK 25 is of September 2025.
+      - id: newest
+        if: matrix.jdk == 'newest'
+        run: echo "jdk=$((25 + (($(date +%Y) - 2025) * 12 + $(date +%-m) - 10) / 6))" >>"$GITHUB_OUTPUT"
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 25
+          java-version: ${{ steps.newest.outputs.jdk || 25 }}
       # In a container, Maven's home is root's, and $HOME is another directory.
       - uses: actions/cache@v4
         with:
