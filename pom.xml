@@ -45,6 +45,8 @@
     <maven.compiler.release>25</maven.compiler.release>
     <!-- The JUnit tags of the tests to run. The profiles at the end select the other tiers (docs/testing.md). -->
     <cetera.test.tags>none()</cetera.test.tags>
+    <!-- Whether the tests with the tag "variants" run all their cases. -->
+    <cetera.variants>true</cetera.variants>
     <!-- Most modules' tests run too briefly for C2 to pay off. Modules with simulations set cetera.test.jit to
          cetera.test.c2, which omits C2's costliest inlining and loop optimizations. -->
     <cetera.test.jit>-XX:TieredStopAtLevel=1</cetera.test.jit>
@@ -344,6 +346,7 @@
               <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
             </environmentVariables>
             <systemPropertyVariables>
+              <cetera.variants>${cetera.variants}</cetera.variants>
               <!-- A test that hangs fails by its name. Long runs can set another value with -D. -->
               <junit.jupiter.execution.timeout.default>20m</junit.jupiter.execution.timeout.default>
               <!-- Registers the testkit's NettyLeakExtension, and no extension of a library. -->
@@ -596,12 +599,13 @@
       <id>interop</id>
       <properties>
         <cetera.test.tags>interop &amp; !release</cetera.test.tags>
+        <cetera.variants>false</cetera.variants>
       </properties>
     </profile>
     <profile>
       <id>release-tests</id>
       <properties>
-        <cetera.test.tags>release</cetera.test.tags>
+        <cetera.test.tags>release | variants</cetera.test.tags>
       </properties>
     </profile>
   </profiles>

@@ -52,6 +52,7 @@ install_missing() {
       chromedriver) packages+=(chromium-driver) ;;
       dpkg-shlibdeps) packages+=(dpkg-dev) ;;
       ip) packages+=(iproute2) ;;
+      man) packages+=(man-db) ;;
       rpmbuild) packages+=(rpm) ;;
       systemd-analyze) packages+=(systemd) ;;
       *) packages+=("$program") ;;

@@ -3,6 +3,7 @@ package dev.cetera.lab.campaign;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.tier.Tier;
 import dev.cetera.testkit.Seeds;
 import dev.cetera.testkit.TestScope;
 import java.time.Duration;
@@ -28,11 +29,13 @@ class CampaignTest {
     static Stream<Arguments> rounds() {
         return LongStream.of(Seeds.of(SEED))
                 .boxed()
-                .flatMap(seed -> Stream.of(Arguments.of(1, 6, seed), Arguments.of(3, 14, seed)));
+                .flatMap(seed -> Stream.of(Arguments.of(3, 14, seed), Arguments.of(1, 6, seed))
+                        .limit(Tier.runsAllVariants() ? 2 : 1));
     }
 
     @ParameterizedTest(name = "{0} members, seed {2}")
     @MethodSource("rounds")
+    @Tag("variants")
     void clusterKeepsAllGuaranteesUnderFaults(int members, int seconds, long seed) throws Exception {
         String report = Campaign.run(
                 new Settings(

@@ -67,6 +67,7 @@ class ClientUnderFaultsTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("etcdSeeds")
+    @Tag("release")
     void watchesLeasesAndLocksSurviveFaultsOfGoMembers(long seed) throws Exception {
         runWithFaults(Program.etcd(), seed);
     }

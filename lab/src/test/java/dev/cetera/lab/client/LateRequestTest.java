@@ -67,6 +67,7 @@ class LateRequestTest {
     }
 
     @Test
+    @Tag("release")
     void delayedLockOrCampaignRequestLeavesNoKeyOnEtcd() throws Exception {
         assertDelayedRequestLeavesNoKey(Program.etcd());
     }
@@ -133,6 +134,7 @@ class LateRequestTest {
     }
 
     @Test
+    @Tag("release")
     void barrierWaiterSurvivesCompactionWhileDisconnected() throws Exception {
         var member = startMember(Program.underTest());
         var proxy = proxyFor(member);

@@ -7,6 +7,7 @@ import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.client.Client;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.tier.Tier;
 import dev.cetera.testkit.LoopbackPorts;
 import dev.cetera.testkit.TestScope;
 import java.io.File;
@@ -43,12 +44,13 @@ class LibraryVersionsInteropTest {
         var pom = Files.readString(ROOT.resolve("pom.xml"));
         var newest = elements(pom, "grpc.version").getFirst() + "/"
                 + elements(pom, "protobuf.version").getFirst();
-        return List.of(
-                System.getProperty("cetera.libraries", OLDEST + "," + newest).split(",", -1));
+        var defaults = Tier.runsAllVariants() ? OLDEST + "," + newest : OLDEST;
+        return List.of(System.getProperty("cetera.libraries", defaults).split(",", -1));
     }
 
     @ParameterizedTest
     @MethodSource("combinations")
+    @Tag("variants")
     void clientLinksAndRunsWithOtherGrpcAndProtobufVersions(String combination) throws Exception {
         var versions = combination.split("/", -1);
         var libraries = resolve(versions[0], versions[1]);

@@ -8,13 +8,13 @@ import dev.cetera.client.KeyRange;
 import dev.cetera.client.Maintenance;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.tier.Variants;
 import dev.cetera.testkit.TestScope;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// The console's API against the Go releases that [ConsoleInteropTest] does not cover.
 @Tag("interop")
@@ -23,7 +23,9 @@ class OlderReleasesInteropTest {
     final TestScope scope = new TestScope();
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.3", "3.4", "3.5", "3.6"})
+    @Variants(
+            eachChange = "3.3",
+            daily = {"3.4", "3.5", "3.6"})
     void consoleApiReadsAndWritesOnOlderEtcdReleases(String release) throws Exception {
         var cluster = scope.closing(Cluster.of(scope.directory(), 1)).start(List.of(Program.etcd(release)));
         var client = scope.closing(Client.connect(cluster.member(0).endpoint()));

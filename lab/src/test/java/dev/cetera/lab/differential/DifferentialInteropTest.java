@@ -3,6 +3,8 @@ package dev.cetera.lab.differential;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.tier.Tier;
+import dev.cetera.lab.tier.Variants;
 import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -16,7 +18,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Runs one short history for each release. `-Dcetera.server=PROGRAM` tests another build.
 @Tag("interop")
@@ -34,7 +35,7 @@ class DifferentialInteropTest {
     final TestScope scope = new TestScope();
 
     static List<History> histories() {
-        return List.of(
+        var all = List.of(
                 new History(
                         "3.3",
                         0,
@@ -56,10 +57,12 @@ class DifferentialInteropTest {
                         7,
                         "a takeover at the provisional version",
                         "cluster 3.7 3.*start m1=etcd-3.7 m2=etcd-3.7\n.*kill m1.*start m1=cetera"));
+        return Tier.runsAllVariants() ? all : List.of(all.getLast());
     }
 
     @ParameterizedTest
     @MethodSource("histories")
+    @Tag("variants")
     void theMixedClusterBehavesAsTheAllGoCluster(History history) throws Exception {
         Script script = HistoryGenerator.generate(Release.parse(history.release()), history.seed());
         assertThat(ScriptFormat.print(script)).containsPattern("(?s)" + history.pattern());
@@ -67,13 +70,16 @@ class DifferentialInteropTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.5", "3.6", "3.7"})
+    @Variants(
+            eachChange = "3.7",
+            daily = {"3.5", "3.6"})
     void rareCallsGetTheResponsesOfEtcd(String release) throws Exception {
         String text = Files.readString(Path.of("src/test/resources/dev/cetera/lab/differential/rare-calls.txt"));
         assertPasses(ScriptFormat.parse(text.replace("RELEASE", release)));
     }
 
     @Test
+    @Tag("release")
     void watchFromRevisionBelowMinusOneIsCompactedInRelease33() throws Exception {
         assertPasses(ScriptFormat.parse("""
                 cluster 3.3 2
@@ -84,6 +90,7 @@ class DifferentialInteropTest {
     }
 
     @Test
+    @Tag("release")
     void lateJoinerDoesNotReplayGoMembersProvisionalEntries() throws Exception {
         assertPasses(ScriptFormat.parse("""
                 cluster 3.7 3

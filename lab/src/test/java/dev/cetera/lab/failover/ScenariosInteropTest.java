@@ -16,6 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// Three scenarios of `bin/lab failover check` in which a follower is cut off. They have few routes, because other
 /// tests share the machine.
 @Tag("interop")
+@Tag("release")
 class ScenariosInteropTest {
     /// One more than the command's default, for the same reason.
     private static final int CONFIRMATIONS = 4;

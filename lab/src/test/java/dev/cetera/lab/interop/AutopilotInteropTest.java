@@ -87,6 +87,7 @@ class AutopilotInteropTest {
     }
 
     @Test
+    @Tag("release")
     void membersJoinConcurrentlyAndLeaveOnlyIfQuorumRemains() throws Exception {
         var cluster = scope.closing(Cluster.of(scope.directory(), 1)).start(List.of(CETERA));
         var first = cluster.member(0);
@@ -129,6 +130,7 @@ class AutopilotInteropTest {
     }
 
     @Test
+    @Tag("release")
     void manualOperatorStepsDoNotSplitTheCluster() throws Exception {
         var latest = CETERA.withFlags(LATEST);
         var cluster = scope.closing(Cluster.of(scope.directory(), 1)).start(List.of(latest));
@@ -167,6 +169,7 @@ class AutopilotInteropTest {
     }
 
     @Test
+    @Tag("release")
     void memberWithCorruptValueOrMinorityHashIsReplaced() throws Exception {
         var latest = CETERA.withFlags(LATEST);
         var cluster = scope.closing(Cluster.of(scope.directory(), 3)).start(List.of(latest, latest, latest));
@@ -203,6 +206,7 @@ class AutopilotInteropTest {
     }
 
     @Test
+    @Tag("release")
     void joiningUnderAnEtcdLeaderWithAuthNeedsRoot() throws Exception {
         var etcd = Program.etcd("3.7");
         var cluster = scope.closing(Cluster.of(scope.directory(), 2)).start(List.of(etcd, etcd));
@@ -229,6 +233,7 @@ class AutopilotInteropTest {
     }
 
     @Test
+    @Tag("release")
     void autopilotKeepsTheBackendUnderQuotaDuringOverwrites() throws Exception {
         int quota = 64 << 20;
         var cluster = scope.closing(Cluster.of(scope.directory(), 1, LATEST, "--quota-backend-bytes=" + quota))

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// Partitions real processes with `--autopilot` in the middle of membership changes. Each change must end without a
 /// command once the network is whole. Member `mN` runs on host N of [Namespaces].
 @Tag("interop")
+@Tag("release")
 class AutopilotPartitionInteropTest {
     private static final List<Integer> ALL_HOSTS = List.of(1, 2, 3);
 

@@ -17,6 +17,7 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.Writers;
 import dev.cetera.lab.interop.CommandLines.Line;
+import dev.cetera.lab.tier.Variants;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.LoopbackPorts;
 import dev.cetera.testkit.TestScope;
@@ -36,7 +37,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// `ceteractl backup` against real members of both kinds, and under a real kube-apiserver.
 @Tag("interop")
@@ -69,7 +69,9 @@ class BackupInteropTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.3", "3.4", "3.5", "3.6", "3.7"})
+    @Variants(
+            eachChange = "3.7",
+            daily = {"3.3", "3.4", "3.5", "3.6"})
     void goEtcdIsBackedUpAndStartsFromTheRestoredData(String release) throws Exception {
         var dir = scope.directory();
         var etcd = Program.etcd(release).withFlags(QUICK_ELECTIONS);
@@ -211,6 +213,7 @@ class BackupInteropTest {
     }
 
     @Test
+    @Tag("release")
     void deletedPrefixIsRecoveredUnderARunningKubeApiserver() throws Exception {
         var dir = scope.directory();
         var ca = new TestCa(dir, "etcd-ca");
@@ -295,6 +298,7 @@ class BackupInteropTest {
     }
 
     @Test
+    @Tag("release")
     void theCommandsOfTheDocumentationRun() throws Exception {
         var dir = scope.directory();
         var blocks = Pattern.compile("(?s)```sh\n(.*?)```")

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 ///
 /// Each revision adds one key, so the number of restored keys confirms the revision.
 @Tag("interop")
+@Tag("release")
 class BackupVerifyInteropTest {
     private static final String BACKUP = Minio.BUCKET + "/cluster";
     private static final String COPY = Minio.BUCKET + "/copy";

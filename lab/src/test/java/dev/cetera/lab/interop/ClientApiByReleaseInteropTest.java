@@ -16,6 +16,7 @@ import dev.cetera.api.etcdserverpb.SnapshotRequest;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
+import dev.cetera.lab.tier.Variants;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.TestScope;
 import io.grpc.StatusRuntimeException;
@@ -42,7 +43,6 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Sends the same requests to a Go etcd and to Cetera at the same release, and compares the responses.
 @Tag("interop")
@@ -183,7 +183,9 @@ class ClientApiByReleaseInteropTest {
     final TestScope scope = new TestScope();
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.5", "3.6", "3.7"})
+    @Variants(
+            eachChange = "3.7",
+            daily = {"3.5", "3.6"})
     void responsesMatchGoEtcdOfTheSameRelease(String release) throws Exception {
         var etcd = scope.closing(Member.create(scope.directory(), "etcd"));
         var cetera = scope.closing(Member.create(scope.directory(), "cetera"));

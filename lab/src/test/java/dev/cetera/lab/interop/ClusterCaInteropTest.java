@@ -52,6 +52,7 @@ class ClusterCaInteropTest {
     final TestScope scope = new TestScope();
 
     @Test
+    @Tag("release")
     void renewalAndRotationFailNoRequestInAClusterWithAnEtcdMember() throws Exception {
         var caFile = path("cluster.pem");
         Ceteractl.OFFLINE.runOk("ca init " + caFile);

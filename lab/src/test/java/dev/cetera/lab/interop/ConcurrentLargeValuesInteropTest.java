@@ -91,6 +91,7 @@ class ConcurrentLargeValuesInteropTest {
     }
 
     @Test
+    @Tag("release")
     void concurrentLargeGatewayRequestsAllSucceedOnASmallHeap() throws Exception {
         String json =
                 "{\"key\":\"YQ==\",\"value\":\"" + Base64.getEncoder().encodeToString(VALUE.toByteArray()) + "\"}";

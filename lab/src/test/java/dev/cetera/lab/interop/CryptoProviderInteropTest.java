@@ -7,6 +7,7 @@ import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
+import dev.cetera.lab.tier.Variants;
 import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
@@ -44,12 +45,13 @@ class CryptoProviderInteropTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"TLS1.2", "TLS1.3"})
+    @Tag("release")
     void etcdAcceptsEveryKeyType(String version) throws Exception {
         var _ = serveEveryKeyType(Program.etcd("3.7"), version);
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"TLS1.2", "TLS1.3"})
+    @Variants(eachChange = "TLS1.3", daily = "TLS1.2")
     void nativeProviderAcceptsEveryKeyType(String version) throws Exception {
         var member = serveEveryKeyType(Program.underTest(), version);
 
@@ -59,6 +61,7 @@ class CryptoProviderInteropTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"TLS1.2", "TLS1.3"})
+    @Tag("release")
     void jdkProviderAcceptsEveryKeyTypeIfTheLibraryIsMissing(String version) throws Exception {
         var withoutLibrary = Map.of("_JAVA_OPTIONS", "-Djava.library.path=/nonexistent");
         var member = serveEveryKeyType(Program.underTest().withEnvironment(withoutLibrary), version);

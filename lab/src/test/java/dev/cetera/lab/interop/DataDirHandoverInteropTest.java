@@ -84,6 +84,7 @@ class DataDirHandoverInteropTest {
 
     /// The commits reuse pages while a download is stalled. Both the download and the backend must stay valid.
     @Test
+    @Tag("release")
     void goEtcdTakesOverABackendWrittenBesideAStalledReader() throws Exception {
         Member member = scope.closing(Member.create(scope.directory(), "solo"));
         member.start(Program.underTest());
@@ -133,6 +134,7 @@ class DataDirHandoverInteropTest {
 
     /// Most of the file is free after a compaction, and the member shrinks it without a Defragment call.
     @Test
+    @Tag("release")
     void goEtcdTakesOverABackendShrunkByOnlineDefrag() throws Exception {
         Member member = scope.closing(Member.create(scope.directory(), "solo"));
         member.start(Program.underTest());
@@ -158,6 +160,7 @@ class DataDirHandoverInteropTest {
 
     /// A file of this size has a page map, in pages that etcd takes for free ones and overwrites.
     @Test
+    @Tag("release")
     void goEtcdAndCeteraAlternateOnABackendWithAPageMap() throws Exception {
         Member member = scope.closing(Member.create(scope.directory(), "solo"));
         Path db = member.dataDir().resolve("member/snap/db");

@@ -27,6 +27,7 @@ class DevClusterInteropTest {
     final TestScope scope = new TestScope();
 
     @Test
+    @Tag("release")
     void devClusterRestartsAKilledMemberAndCleansUpOnExit() throws Exception {
         int port = freePorts(4);
         var output = scope.directory().resolve("dev.out");

@@ -32,6 +32,7 @@ class EncryptedClusterInteropTest {
     final TestScope scope = new TestScope();
 
     @Test
+    @Tag("release")
     void ceteraInstallsASnapshotFromAGoLeaderOverTls() throws Exception {
         // The second member is Cetera, so that the cluster stays at a version that both support.
         var joiner = joinLeadAndRestart(CETERA, ETCD, CETERA);

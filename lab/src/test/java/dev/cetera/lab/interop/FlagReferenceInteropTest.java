@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 /// `docs/flags.md` marks exactly those flags and feature gates as "Cetera only" that every etcd release rejects.
 /// etcd's `--help` omits some flags, so each one is passed to the program.
 @Tag("interop")
+@Tag("release")
 class FlagReferenceInteropTest {
     private static final Pattern ROW = Pattern.compile("(?m)^\\| `([\\w-]+)` \\|.*");
 

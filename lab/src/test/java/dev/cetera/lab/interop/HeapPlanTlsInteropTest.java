@@ -30,6 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// The heap plan's budget for connections, filled with TLS connections that have carried records of the largest size.
 @Tag("interop")
+@Tag("release")
 class HeapPlanTlsInteropTest {
     private static final String USED_BYTES = "cetera_memory_budget_used_bytes{budget=\"connections\"} ";
 
@@ -67,7 +68,6 @@ class HeapPlanTlsInteropTest {
 
     /// That is the heap for a container of 256 MiB, whose limit is 1,776 connections.
     @Test
-    @Tag("release")
     void aHeapOf96MibServesAsManyConnectionsAsItAccepts() throws Exception {
         var member = start("-Xmx96m");
         var context = certificate("client").forGrpc();

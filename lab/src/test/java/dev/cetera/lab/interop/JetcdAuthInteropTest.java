@@ -126,6 +126,7 @@ class JetcdAuthInteropTest {
     }
 
     @Test
+    @Tag("release")
     void jwtSurvivesARestartButNotAPermissionChange() throws Exception {
         var keys = new TestCa(scope.directory(), "authority").sign("token", CertificateSpec.of("token"));
         var flag = "--auth-token=jwt,sign-method=ES256,pub-key=" + keys.certificate() + ",priv-key=" + keys.key();

@@ -118,6 +118,7 @@ class JetcdTlsInteropTest {
 
     /// With authentication on, a certificate's common name is a user without a password.
     @Test
+    @Tag("release")
     void certificateCommonNameAuthenticatesTheUser() throws Exception {
         var root = client(clientTls(sign("root"), ca));
         var auth = root.getAuthClient();
@@ -142,6 +143,7 @@ class JetcdTlsInteropTest {
 
     /// The certificate files of a running server are replaced. New connections use the new ones.
     @Test
+    @Tag("release")
     void certificatesAreReloadedWithoutARestart() throws Exception {
         var existingClient = client(clientTls(sign("client"), ca)).getKVClient();
         get(existingClient.put(KEY, bytes("1")));

@@ -95,6 +95,7 @@ class KubernetesInteropTest {
     }
 
     @Test
+    @Tag("release")
     void apiServerSurvivesARollingRestartOfAMixedCluster() throws Exception {
         var ca = new TestCa(scope.directory(), "etcd-ca");
         var memberCertificate = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
@@ -141,6 +142,7 @@ class KubernetesInteropTest {
 
     /// The property `cetera.objects` sets the number of objects. They have at least 48 MB together.
     @Test
+    @Tag("release")
     void apiServerWatchSurvivesAMassDeleteInOneRevision() throws Exception {
         int objectCount = Integer.getInteger("cetera.objects", 2_000);
         var ca = new TestCa(scope.directory(), "etcd-ca");

@@ -79,6 +79,7 @@ class LargeRevisionInteropTest {
     }
 
     @Test
+    @Tag("release")
     void largeDeleteAndRevokeGiveTheSameStateOnGoAndCetera() throws Exception {
         // This raises the request timeout from 7 s, which etcd's own apply can exceed on a busy machine, to 25 s.
         var cluster = start(etcd.withFlags("--election-timeout=10000"), cetera);

@@ -11,6 +11,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
+import dev.cetera.lab.tier.Variants;
 import dev.cetera.rpc.MetadataKeys;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.TestScope;
@@ -25,7 +26,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// A client must not need a login during a fault, or be refused one after it, where it would not with etcd.
 @Tag("interop")
@@ -36,7 +36,7 @@ class LoginInteropTest {
     final TestScope scope = new TestScope();
 
     @ParameterizedTest
-    @ValueSource(strings = {"cetera", "etcd-3.7"})
+    @Variants(eachChange = "cetera", daily = "etcd-3.7")
     void aBurstOfLoginsSucceedsAndRenewalsKeepATokenValid(String program) throws Exception {
         var member = scope.closing(Member.create(scope.directory(), "m1"))
                 .start(Program.underTest(program), "--bcrypt-cost=5", "--auth-token-ttl=" + TOKEN_TTL.toSeconds());

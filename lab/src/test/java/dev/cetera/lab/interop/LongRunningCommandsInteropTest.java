@@ -240,6 +240,7 @@ class LongRunningCommandsInteropTest {
 
     /// A program that a watch starts and that fails ends the watch.
     @Test
+    @Tag("release")
     void watchExitsLikeEtcdctlWhenItsExecCommandFails() throws Exception {
         var member = shared;
         Await.await("no watcher", TIMEOUT, () -> watcherCount(member) == 0);
@@ -335,6 +336,7 @@ class LongRunningCommandsInteropTest {
 
     /// The unlock would be retried for the lock's whole TTL. A signal limits it to 10 s.
     @Test
+    @Tag("release")
     void sigtermAbortsAnUnlockThatGetsNoResponse() throws Exception {
         var member = startMember("solo");
         var releaseFile = scope.directory().resolve("may-end");

@@ -63,6 +63,7 @@ class MembershipInteropTest {
     /// A member stops and the other implementation takes over its data directory. This is done in both
     /// directions, during writes.
     @Test
+    @Tag("release")
     void goAndCeteraTakeOverEachOthersDataDirInALiveCluster() throws Exception {
         Cluster cluster = scope.closing(Cluster.of(scope.directory(), 3)).start(List.of(ETCD, CETERA, CETERA));
         try (Writers writers = Writers.start(cluster.members(), Pace.LIGHT, 3)) {

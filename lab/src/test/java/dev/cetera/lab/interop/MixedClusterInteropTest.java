@@ -33,6 +33,7 @@ class MixedClusterInteropTest {
     }
 
     @Test
+    @Tag("release")
     void oneGoAndTwoCeteraMembersLoseNoWriteAcrossFailovers() throws Exception {
         electAndKillEachMember(List.of(CETERA, ETCD, CETERA));
     }

@@ -195,6 +195,7 @@ class MonitoringInteropTest {
     }
 
     @Test
+    @Tag("release")
     void prometheusEvaluatesEveryRuleAndDashboardQuery() throws Exception {
         var directory = scope.directory();
         var ca = new TestCa(directory, "ca");

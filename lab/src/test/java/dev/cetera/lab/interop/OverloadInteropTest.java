@@ -94,6 +94,7 @@ class OverloadInteropTest {
     }
 
     @Test
+    @Tag("release")
     void largeRequestsQueueAndStalledRequestsAreEvicted() throws Exception {
         var cluster = start(1);
         var member = cluster.member(0);
@@ -204,6 +205,7 @@ class OverloadInteropTest {
     }
 
     @Test
+    @Tag("release")
     void aLeaseWithMoreKeysThanATransactionHoldsSurvivesASnapshotAndIsRevoked() throws Exception {
         // A short log keeps the leader from sending entries from its WAL.
         var cluster = start(3, "--snapshot-catchup-entries=10");

@@ -364,6 +364,7 @@ class PeerPortInteropTest {
     /// A copy of a member's data directory starts on other ports with the same member ID. The original
     /// member is unaffected, and no acknowledged write is lost.
     @Test
+    @Tag("release")
     void cloneWithTheSameMemberIdDoesNotDisruptTheCluster() throws Exception {
         target.terminate();
         copy(target.dataDir(), SCOPE.directory().resolve("copy.etcd"));

@@ -9,6 +9,7 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.SyncDelay;
 import dev.cetera.lab.failover.FailoverCluster;
 import dev.cetera.lab.failover.MemberFault;
+import dev.cetera.lab.tier.Variants;
 import dev.cetera.testkit.TestScope;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
@@ -16,7 +17,6 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /// Some states of `ReadinessSimulation` on real processes. The cases with etcd alone are the control.
 @Tag("interop")
@@ -31,7 +31,9 @@ class ReadinessInteropTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"etcd, etcd", "etcd, cetera", "cetera, cetera"})
+    @Variants(
+            eachChange = "cetera, cetera",
+            daily = {"etcd, cetera", "etcd, etcd"})
     void probesFailWhileAStopWouldEndWrites(String leaderProgram, String followerProgram) throws Exception {
         var faults = scope.closing(new FailoverCluster(scope.directory()));
         var cluster = faults.start(List.of(program(leaderProgram), program(followerProgram), program(followerProgram)));

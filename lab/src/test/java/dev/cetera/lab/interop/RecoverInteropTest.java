@@ -38,6 +38,7 @@ class RecoverInteropTest {
     final TestScope scope = new TestScope();
 
     @Test
+    @Tag("release")
     void runningSurvivorWithTlsAndPasswordsRecoversAndKubernetesListsAgain() throws Exception {
         var caFlag = newCa();
         var members = List.of(member("a"), member("b"), member("c"));
@@ -148,6 +149,7 @@ class RecoverInteropTest {
     }
 
     @Test
+    @Tag("release")
     void nobodyJoinsAMemberThatHasMovedUntilTheDoctorsRemedyIsApplied() throws Exception {
         var first = member("a").start(AUTOPILOT);
         first.terminate();
@@ -178,6 +180,7 @@ class RecoverInteropTest {
     }
 
     @Test
+    @Tag("release")
     void quorumThatRejectsTheCertificatePreventsARecoveryAndStopsAfterAForcedOne() throws Exception {
         var ca = new TestCa(scope.directory(), "ca");
         var spec = TestCa.CertificateSpec.of("member", "IP:127.0.0.1");

@@ -14,6 +14,7 @@ import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Processes;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.tier.Variants;
 import dev.cetera.testkit.TestScope;
 import io.grpc.CallOptions;
 import io.grpc.StatusException;
@@ -31,8 +32,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// What clients see of a member that starts or stops, with etcd as the control.
 @Tag("interop")
@@ -48,13 +47,9 @@ class RestartInteropTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "etcd-3.7, false, false",
-        "etcd-3.7, true, false",
-        "cetera, false, false",
-        "cetera, true, false",
-        "cetera, false, true"
-    })
+    @Variants(
+            eachChange = "cetera, true, false",
+            daily = {"cetera, false, false", "cetera, false, true", "etcd-3.7, false, false", "etcd-3.7, true, false"})
     void aStartingMemberHoldsAGrpcConnectionAndThenServesIt(String name, boolean tls, boolean autopilot)
             throws Exception {
         var directory = scope.directory();
@@ -76,7 +71,7 @@ class RestartInteropTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"etcd-3.7", "cetera"})
+    @Variants(eachChange = "cetera", daily = "etcd-3.7")
     void clientsWithAnotherEndpointDoNotWaitForAStartingMember(String name) throws Exception {
         var starting = launchWithoutQuorum(scope.closing(Cluster.of(scope.directory(), 2)), name);
         var serving = scope.closing(Member.create(scope.directory(), "serving")).start(program(name));
@@ -96,7 +91,7 @@ class RestartInteropTest {
 
     /// The member stays for 7 s. A slow machine can only lengthen that.
     @ParameterizedTest
-    @ValueSource(strings = {"etcd-3.7", "cetera"})
+    @Variants(eachChange = "cetera", daily = "etcd-3.7")
     void oneOfTwoVotersRenewsLeasesWhileItStops(String name) throws Exception {
         var cluster = scope.closing(Cluster.of(scope.directory(), 2)).start(List.of(program(name), program(name)));
         var member = cluster.membersExcept(cluster.leader()).getFirst();

@@ -8,6 +8,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.CommandLines.Line;
+import dev.cetera.lab.tier.Variants;
 import dev.cetera.testkit.TestScope;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +18,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Restores a lost cluster from its snapshot, following etcd's disaster recovery guide.
 @Tag("interop")
@@ -71,7 +71,9 @@ class RestoreInteropTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.5", "3.6", "3.7"})
+    @Variants(
+            eachChange = "3.7",
+            daily = {"3.5", "3.6"})
     void aRestoredSnapshotStartsUnderItsGoReleaseAndUnderCetera(String release) throws Exception {
         Path dir = scope.directory();
         var original = scope.closing(Member.create(dir, "lost")).start(Program.etcd(release));

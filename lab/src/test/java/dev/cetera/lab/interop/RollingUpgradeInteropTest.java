@@ -8,6 +8,7 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.VerifyingWatcher;
 import dev.cetera.lab.cluster.Writers;
 import dev.cetera.lab.cluster.Writers.Pace;
+import dev.cetera.lab.tier.Tier;
 import dev.cetera.testkit.TestScope;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -56,17 +57,20 @@ class RollingUpgradeInteropTest {
 
     static Stream<Upgrade> upgrades() {
         Program cetera = Program.underTest();
-        return Stream.concat(
+        var all = Stream.concat(
                 Stream.of(Upgrade.of(cetera, Program.etcd())),
                 Program.otherEtcdVersions().stream()
                         // The guide's own upgrade runs with the options that users get.
                         .map(etcd -> Upgrade.of(etcd, etcd.version().startsWith("3.2.") ? Program.asShipped() : cetera))
                         .filter(upgrade -> upgrade.oldClusterVersion().equals("3.2")
                                 || upgrade.oldClusterVersion().equals("3.3")));
+        return all.filter(
+                upgrade -> Tier.runsAllVariants() || upgrade.oldClusterVersion().equals("3.2"));
     }
 
     @ParameterizedTest
     @MethodSource("upgrades")
+    @Tag("variants")
     void membersAreReplacedOneByOneUnderConstantWrites(Upgrade upgrade) throws Exception {
         Cluster cluster = scope.closing(Cluster.of(scope.directory(), 3)).start(Collections.nCopies(3, upgrade.from()));
         Writers writers = scope.closing(Writers.start(cluster.members(), Pace.LIGHT, 4));

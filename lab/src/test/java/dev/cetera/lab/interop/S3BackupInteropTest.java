@@ -53,6 +53,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Encrypted backups in a real MinIO. `-Dcetera.backup.faults=N` lengthens the random test, and repeats it on Go
 /// etcd.
 @Tag("interop")
+@Tag("release")
 class S3BackupInteropTest {
     private static final String BACKUP = Minio.BUCKET + "/cluster";
     private static final int FIXED_FAULTS = 4;

@@ -62,6 +62,7 @@ class SlowWatcherInteropTest {
     }
 
     @Test
+    @Tag("release")
     void aWatcherFarBehindCatchesUpWithoutDelayingPuts() throws Exception {
         int backlog = 200_000;
         rawConnection.putAll(backlog, i -> put("w/" + i % 1000, "%08d".formatted(i)));

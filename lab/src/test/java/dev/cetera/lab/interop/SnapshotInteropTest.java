@@ -52,6 +52,7 @@ class SnapshotInteropTest {
     }
 
     @Test
+    @Tag("release")
     void ceteraFollowerInstallsASnapshotFromACeteraLeader() throws Exception {
         Cluster cluster = startCluster(List.of(CETERA, CETERA, CETERA));
         assertCatchesUp(cluster, cluster.member(1), cluster.member(0));

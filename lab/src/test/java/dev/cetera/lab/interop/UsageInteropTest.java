@@ -32,6 +32,7 @@ class UsageInteropTest {
     private final AtomicInteger sequence = new AtomicInteger();
 
     @Test
+    @Tag("release")
     void topReportsAKubernetesEventFloodAndALimitRejectsIt() throws Exception {
         var ca = new TestCa(scope.directory(), "etcd-ca");
         var memberCertificate = ca.sign("member", CertificateSpec.of("kube-apiserver-etcd-client", "IP:127.0.0.1"));

@@ -49,6 +49,7 @@ class V2BackupInteropTest {
         "etcd, cetera, 4, true",
         "cetera, etcd, 100000, true"
     })
+    @Tag("release")
     void v2BackupPreservesKeysAndIndexes(String sourceProgram, String targetProgram, int snapshotCount, boolean withV3)
             throws Exception {
         try (var source = Member.create(scope.directory(), "source");

@@ -64,6 +64,7 @@ class WalCatchUpInteropTest {
     }
 
     @Test
+    @Tag("release")
     void memberAcceptsAppendsFromGoLeaderDuringSnapshotInstall() throws Exception {
         var cluster = scope.closing(Cluster.of(scope.directory(), 1));
         cluster.start(List.of(ETCD.withFlags("--snapshot-count=100", "--snapshot-catchup-entries=10")));
@@ -96,6 +97,7 @@ class WalCatchUpInteropTest {
     }
 
     @Test
+    @Tag("release")
     void aMemberStartsOnAWalOfEtcdThatExceedsItsHeap() throws Exception {
         var cluster = scope.closing(Cluster.of(scope.directory(), 1)).start(List.of(ETCD));
         var member = cluster.member(0);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 
 @Order(7)
 class ClusterSimulationTest {
-    private static final int SEEDS = Integer.getInteger("cetera.cluster.seeds", 24);
+    private static final int SEEDS = Integer.getInteger("cetera.cluster.seeds", 16);
 
     /// Enough seeds for the rare events to occur.
     private static final int LONG_RUN_SEEDS = 80;

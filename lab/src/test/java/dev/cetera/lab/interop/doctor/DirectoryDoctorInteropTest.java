@@ -280,6 +280,7 @@ class DirectoryDoctorInteropTest {
     }
 
     @Test
+    @Tag("release")
     void doctorFindsADivergedMemberAndRecoversFromAnother() throws Exception {
         // Without the strict check, a member can be added without waiting 5 s after the previous one.
         var cluster = scope.closing(Cluster.of(scope.directory(), 3, "--strict-reconfig-check=false"))

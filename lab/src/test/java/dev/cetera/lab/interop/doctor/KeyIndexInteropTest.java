@@ -18,6 +18,7 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.RawConnection;
 import dev.cetera.lab.interop.Ceteractl;
+import dev.cetera.lab.tier.Variants;
 import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,7 +30,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Takes a store that has index files through a takeover by Go etcd, a crash and bit flips, with real processes.
 @Tag("interop")
@@ -62,7 +62,7 @@ class KeyIndexInteropTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.3", "3.7"})
+    @Variants(eachChange = "3.7", daily = "3.3")
     void goEtcdIgnoresTheKeyIndexAndCeteraRebuildsItAfterwards(String release) throws Exception {
         var etcd = Program.etcd(release);
         var _ = start(etcd);
@@ -93,6 +93,7 @@ class KeyIndexInteropTest {
     }
 
     @Test
+    @Tag("release")
     void interruptedRebuildContinuesUnlessEtcdHasTakenOver() throws Exception {
         var etcd = Program.etcd("3.7");
         var _ = start(etcd);
@@ -168,6 +169,7 @@ class KeyIndexInteropTest {
     }
 
     @Test
+    @Tag("release")
     void aDamagedValueIsNeverServedOrCopied() throws Exception {
         var _ = start(cetera);
         ctl.runOk("put first FIRST-A");

@@ -14,6 +14,7 @@ import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.Ceteractl;
+import dev.cetera.lab.tier.Variants;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.LoopbackPorts;
 import dev.cetera.testkit.TestScope;
@@ -54,7 +55,9 @@ class LiveDoctorInteropTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.2", "3.3", "3.4", "3.5", "3.6", "3.7", "cetera"})
+    @Variants(
+            eachChange = {"3.7", "cetera"},
+            daily = {"3.2", "3.3", "3.4", "3.5", "3.6"})
     void doctorReportsNoSpaceAlarmAndItsRemedyClearsIt(String release) throws Exception {
         var cluster = startSingleMember(scope, program(release).withFlags("--quota-backend-bytes=1000000"));
         var member = cluster.member(0);
@@ -110,6 +113,7 @@ class LiveDoctorInteropTest {
     }
 
     @Test
+    @Tag("release")
     void doctorReportsUnreachableMembersAlarmsAndQuorumLoss() throws Exception {
         var cluster =
                 scope.closing(Cluster.of(scope.directory(), 3)).start(Collections.nCopies(3, Program.etcd("3.6")));
@@ -198,6 +202,7 @@ class LiveDoctorInteropTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"3.3", "cetera"})
+    @Tag("release")
     void v2ContentPreventsAReleaseAbove35(String release) throws Exception {
         var member = startSingleMember(scope, program(release)).member(0);
         var ctl = Ceteractl.forMember(member);
@@ -256,7 +261,7 @@ class LiveDoctorInteropTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"cetera", "3.6"})
+    @Variants(eachChange = "cetera", daily = "3.6")
     void doctorReportsCertificateExpiryAndChecksThatNeedRoot(String release) throws Exception {
         var ca = new TestCa(scope.directory(), "authority");
         var template = CertificateSpec.of("member", "IP:127.0.0.1");

@@ -9,6 +9,7 @@ import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.tier.Variants;
 import dev.cetera.testkit.TestScope;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -17,7 +18,6 @@ import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Simple tokens and inverted ranges in a cluster of one Go member and one Cetera member.
 @Tag("interop")
@@ -30,7 +30,9 @@ class AuthRulesInteropTest {
     final TestScope scope = new TestScope();
 
     @ParameterizedTest(name = "{0}")
-    @ValueSource(strings = {"3.4", "3.5", "3.7"})
+    @Variants(
+            eachChange = "3.7",
+            daily = {"3.4", "3.5"})
     void goAndCeteraAgreeOnSimpleTokensAndInvertedRanges(String release) throws Exception {
         var cluster = scope.closing(Cluster.of(scope.directory(), 2, "--bcrypt-cost=4"));
         cluster.start(List.of(Program.etcd(release), CETERA.withFlags("--initial-cluster-release=" + release)));

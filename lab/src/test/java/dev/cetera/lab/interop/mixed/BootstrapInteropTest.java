@@ -18,7 +18,8 @@ class BootstrapInteropTest {
     final TestScope scope = new TestScope();
 
     @ParameterizedTest(name = "{0}")
-    @MethodSource("dev.cetera.lab.interop.mixed.Releases#selected")
+    @MethodSource("dev.cetera.lab.interop.mixed.Releases#selected()")
+    @Tag("variants")
     void goAndCeteraBootstrapTogether(String release) throws Exception {
         Program go = Program.etcd(release);
         Program cetera = CETERA.withFlags("--initial-cluster-release=" + release);

@@ -13,6 +13,7 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.tier.Variants;
 import dev.cetera.testkit.TestScope;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,7 +21,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// A Cetera member has other data than its two peers.
 @Tag("interop")
@@ -30,7 +30,9 @@ class DivergenceInteropTest {
 
     /// The member is restored from an older backup. Each kind of peer reports its progress in another way.
     @ParameterizedTest(name = "{0}")
-    @ValueSource(strings = {"etcd-3.3", "etcd-3.7", "cetera"})
+    @Variants(
+            eachChange = "etcd-3.7",
+            daily = {"etcd-3.3", "cetera"})
     void memberWithDivergedDataStopsServing(String kind) throws Exception {
         var peer = kind.equals("cetera") ? CETERA : Program.named(kind);
         Path olderSnapshot = scope.directory().resolve("older.db");
@@ -66,6 +68,7 @@ class DivergenceInteropTest {
 
     /// etcd loses a key that one revision deletes and creates again, if exactly that revision is compacted.
     @Test
+    @Tag("release")
     void autopilotKeepsTheOnlyMemberThatHasNotLostAKey() throws Exception {
         var etcd = Program.etcd("3.7");
         var autopilot = CETERA.withFlags("--autopilot");

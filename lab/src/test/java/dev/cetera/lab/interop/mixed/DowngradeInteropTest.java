@@ -46,6 +46,7 @@ class DowngradeInteropTest {
 
     @ParameterizedTest(name = "from {0}, led by {1}", allowZeroInvocations = true)
     @MethodSource("cases")
+    @Tag("variants")
     void theClusterIsDowngradedByOneRelease(String release, Leader leaderKind) throws Exception {
         String target = Releases.previous(release);
         Program newer = Program.etcd(release);

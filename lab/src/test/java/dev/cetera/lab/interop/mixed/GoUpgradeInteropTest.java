@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// A Cetera member holds the cluster version back until `ceteractl cluster upgrade`, unless it has
 /// `--auto-upgrade-release`.
 @Tag("interop")
+@Tag("release")
 class GoUpgradeInteropTest {
     @RegisterExtension
     final TestScope scope = new TestScope();

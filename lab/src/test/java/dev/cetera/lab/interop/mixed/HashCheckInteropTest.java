@@ -41,6 +41,7 @@ class HashCheckInteropTest {
 
     @ParameterizedTest(name = "{0}", allowZeroInvocations = true)
     @MethodSource("releases")
+    @Tag("variants")
     void compactionHashesRaiseNoAlarm(String release) throws Exception {
         Program go = Program.etcd(release);
         Cluster cluster = Cluster.of(scope.directory(), 3, release.equals("3.5") ? FLAGS_OF_3_5 : FLAGS);

@@ -33,7 +33,8 @@ class LearnerInteropTest {
     final TestScope scope = new TestScope();
 
     @ParameterizedTest(name = "{0}")
-    @MethodSource("dev.cetera.lab.interop.mixed.Releases#selected")
+    @MethodSource("dev.cetera.lab.interop.mixed.Releases#selected()")
+    @Tag("variants")
     void aLearnerOfEachKindIsAddedAndPromoted(String release) throws Exception {
         // The strict check would delay the second learner until all members have been connected for 5 s.
         Cluster cluster = Cluster.of(scope.directory(), 1, "--strict-reconfig-check=false");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.tier.Tier;
 import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,9 +33,9 @@ class ReleaseChangeInteropTest {
     static List<Arguments> cases() {
         var cases = new ArrayList<Arguments>();
         for (String release : Releases.isFullMatrix() ? Releases.selected() : Releases.selectedOf("3.7")) {
-            cases.add(Arguments.of(release, true));
-            if (Releases.isFullMatrix()) {
-                cases.add(Arguments.of(release, false));
+            cases.add(Arguments.of(release, false));
+            if (Tier.runsAllVariants()) {
+                cases.add(Arguments.of(release, true));
             }
         }
         return cases;
@@ -42,6 +43,7 @@ class ReleaseChangeInteropTest {
 
     @ParameterizedTest(name = "to {0}, with TLS and auth: {1}", allowZeroInvocations = true)
     @MethodSource("cases")
+    @Tag("variants")
     void clusterUpgradesFrom32AndDowngradesTo33UnderWrites(String release, boolean secure) throws Exception {
         var tls = secure ? MixedCluster.rootCertificate(scope.directory()) : null;
         var cluster = tls == null
@@ -101,6 +103,7 @@ class ReleaseChangeInteropTest {
     }
 
     @Test
+    @Tag("release")
     void commandsInUpgradingDocRun() throws Exception {
         var member = scope.closing(Member.create(scope.directory(), "member")).start(CETERA);
         var commands = Files.readAllLines(Program.repository().resolve("docs/upgrading.md")).stream()

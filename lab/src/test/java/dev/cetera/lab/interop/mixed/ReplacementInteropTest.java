@@ -55,7 +55,7 @@ class ReplacementInteropTest {
     /// learner tests also replace its members.
     static List<Arguments> cases() {
         var cases = new ArrayList<Arguments>();
-        for (String release : Releases.selected()) {
+        for (String release : Releases.selected("3.6")) {
             for (Variant variant : Variant.values()) {
                 if (variant == DEFAULT_VARIANTS.get(release) || Releases.isFullMatrix()) {
                     cases.add(Arguments.of(release, variant));
@@ -67,6 +67,7 @@ class ReplacementInteropTest {
 
     @ParameterizedTest(name = "{0} {1}", allowZeroInvocations = true)
     @MethodSource("cases")
+    @Tag("variants")
     void goMembersAreReplacedByCeteraAndBack(String release, Variant variant) throws Exception {
         Program go = Program.etcd(release);
         Cluster cluster = newCluster(variant);

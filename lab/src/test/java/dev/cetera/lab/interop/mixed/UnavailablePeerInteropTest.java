@@ -38,6 +38,7 @@ class UnavailablePeerInteropTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("programs")
+    @Tag("release")
     void memberWithoutPeersLogsAFailedPublish(Program program) throws Exception {
         var cluster = scope.closing(Cluster.of(scope.directory(), 3));
         Member member = cluster.member(0);

@@ -11,6 +11,7 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.tier.Variants;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.TestScope;
 import java.net.URI;
@@ -24,7 +25,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /// Clusters whose version differs from the release of their Go members: before the version is decided, after a
 /// restore, and when Cetera holds it back.
@@ -56,7 +56,7 @@ class VersionGapInteropTest {
 
     /// Debian's 3.4.23 accepts the permission, unlike the last patch release of 3.4.
     @ParameterizedTest(name = "{0}")
-    @CsvSource({"3.4, OK", "3.5, etcdserver: invalid auth management"})
+    @Variants(eachChange = "3.5, etcdserver: invalid auth management", daily = "3.4, OK")
     void lateInitialMemberAppliesProvisionalEntriesLikeGoMembers(String release, String outcome) throws Exception {
         var cluster = newCluster();
         startTwo(cluster, Program.etcd(release));
@@ -98,7 +98,9 @@ class VersionGapInteropTest {
     }
 
     @ParameterizedTest(name = "backup of {0} for {1}, Cetera leads: {2}")
-    @CsvSource({"3.5, 3.6, false", "3.5, 3.7, true", "3.4, 3.7, false"})
+    @Variants(
+            eachChange = "3.5, 3.7, true",
+            daily = {"3.5, 3.6, false", "3.4, 3.7, false"})
     void anOlderBackupIsRestoredBesideNewerGoMembers(String backupRelease, String release, boolean ceteraLeads)
             throws Exception {
         Path backup = scope.directory().resolve("backup.db");

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// What the Helm chart renders for alerts, the dashboard and limits.
 @Tag("interop")
+@Tag("release")
 class ChartMonitoringInteropTest {
     private static final Path CHART = Program.repository().resolve("packaging/helm/cetera");
     private static final String ENABLE_RULES = "--set=serviceMonitor.enabled=true,prometheusRule.enabled=true";

@@ -135,6 +135,7 @@ final class V2UpgradeInteropTest {
 
     /// Cetera receives the data as a snapshot from etcd 3.2, loads it from etcd's files, and sends it to etcd 3.3.
     @Test
+    @Tag("release")
     void membersCatchUpWithMoreThan50MegabytesOfV2Data() throws Exception {
         var cluster = scope.closing(Cluster.of(scope.directory(), 1, "--snapshot-count=5200"))
                 .start(List.of(Program.etcd("3.2")));

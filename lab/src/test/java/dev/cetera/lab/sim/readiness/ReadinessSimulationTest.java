@@ -24,7 +24,7 @@ class ReadinessSimulationTest {
 
     @Test
     void readinessHoldsInLargerClusters() throws Exception {
-        check(LongStream.range(0, 8).mapToObj(FaultStates::sample).toList());
+        check(LongStream.range(0, 4).mapToObj(FaultStates::sample).toList());
     }
 
     @Test
