@@ -13,6 +13,7 @@ import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.util.AsciiString;
 import io.netty.util.ReferenceCountUtil;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,7 +110,8 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
     /// Some clients cannot read a trailer, among them the JDK's.
     private boolean errorHasTrailer(HttpRequest request) {
         return !Feature.GATEWAY_TRAILER_ON_REQUEST.in(release.get())
-                || request.headers().containsValue(HttpHeaderNames.TE, HttpHeaderValues.TRAILERS, true);
+                || AsciiString.containsIgnoreCase(
+                        request.headers().get(HttpHeaderNames.TE, ""), HttpHeaderValues.TRAILERS);
     }
 
     private void resume(ChannelHandlerContext ctx) {

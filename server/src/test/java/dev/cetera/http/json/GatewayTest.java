@@ -107,7 +107,8 @@ final class GatewayTest {
                     .contains("Content-Length: ")
                     .doesNotContain("Trailer")
                     .endsWith("key is not provided\"}");
-            assertThat(newer.sendRaw(request("POST /v3/kv/range", "Connection: close\r\nTE: gzip, Trailers\r\n", "{}")))
+            assertThat(newer.sendRaw(
+                            request("POST /v3/kv/range", "Connection: close\r\nTE: gzip, Trailers;q=1\r\n", "{}")))
                     .endsWith("\r\n0\r\nGrpc-Trailer-Content-Type: application/grpc\r\n\r\n");
         }
     }
