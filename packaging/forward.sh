@@ -5,6 +5,6 @@ if [ "$1" = etcd ]; then
   export CETERA_ARGV0=$0 ETCD_INITIAL_CLUSTER_RELEASE=${ETCD_INITIAL_CLUSTER_RELEASE:-$2}
 elif [[ $* != *--output-release* ]]; then
   export CETERACTL_OUTPUT_RELEASE=${CETERACTL_OUTPUT_RELEASE:-$2}
-  [ "$1 $2" != 'etcdctl 3.3' ] || export ETCDCTL_API=${ETCDCTL_API:-2}
 fi
+[ "$1 $2" != 'etcdctl 3.3' ] || export ETCDCTL_API=${ETCDCTL_API:-2}
 exec "/usr/lib/cetera/bin/$1" "${@:3}"
