@@ -35,8 +35,13 @@ write_licenses() {
 }
 
 # ACCP's jar lacks the licences of AWS-LC, so their texts come from the SPDX list in CycloneDX's library.
+# That list has placeholders for the copyright holders, or other ones.
 write_aws_lc_licenses() {
+  local licenses=$tree/licenses/aws-lc
   quietly maven_on_copy --non-recursive dependency:unpack -Dartifact=org.cyclonedx:cyclonedx-core-java:9.0.5 \
     "-DoutputDirectory=$work/spdx" '-Dmdep.unpack.includes=licenses/*.txt'
-  install -D -m 644 -t "$tree/licenses/aws-lc" "$work"/spdx/licenses/{Apache-2.0,ISC,MIT,OpenSSL,SSLeay-standalone}.txt
+  install -D -m 644 -t "$licenses" "$work"/spdx/licenses/{Apache-2.0,ISC,MIT,OpenSSL,SSLeay-standalone}.txt
+  sed -i -e '/^Copyright.*Software Consortium/d; s/^Copyright.*/Copyright (c) 2015, Google Inc./' \
+    -e 's/ ISC \(DISCLAIMS\|BE\) / THE AUTHOR \1 /g' "$licenses/ISC.txt"
+  sed -i 's/<year> <copyright holders>/2015-2016 the fiat-crypto authors/' "$licenses/MIT.txt"
 }

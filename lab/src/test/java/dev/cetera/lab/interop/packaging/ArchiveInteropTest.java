@@ -174,7 +174,8 @@ class ArchiveInteropTest {
     @Test
     void theLicencesOfTheNativeLibraryAreShipped() throws Exception {
         assertThat(sandbox.run("cd \"$1\"/licenses/aws-lc; cat ISC.txt MIT.txt OpenSSL.txt SSLeay*.txt", HOME))
-                .contains("ISC License", "MIT License", "The OpenSSL Project", "Eric Young");
+                .contains("Google Inc.", "fiat-crypto", "The OpenSSL Project", "Eric Young")
+                .doesNotContain("Consortium", "<year>");
     }
 
     @Test
