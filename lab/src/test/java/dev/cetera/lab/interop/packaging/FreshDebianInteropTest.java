@@ -79,7 +79,6 @@ class FreshDebianInteropTest {
         var tests = startInNamespace(ENTER, "bin/test");
         assertThat(tests.exitCode(STEP_TIMEOUT)).as(tests.log()).isZero();
         assertThat(tests.log()).contains("BUILD SUCCESS").doesNotContain("skipping the ");
-        System.out.println(tests.result());
     }
 
     private static String readmeCommand(String start) throws IOException {
