@@ -23,8 +23,8 @@ public final class NativeCrypto {
 
     /// The algorithms that ACCP computes.
     public enum Scope {
-        /// RSA, ECDSA and Ed25519 signatures, for a server. C2 soon makes the JDK's AES as fast as ACCP's, which
-        /// keeps up to 32 KiB of heap for each connection.
+        /// RSA, ECDSA and Ed25519 signatures and EC keys, for a server. C2 soon makes the JDK's AES as fast as ACCP's,
+        /// which keeps up to 32 KiB of heap for each connection.
         SIGNATURES,
         /// Also AES-GCM and SHA-256, for a program that has few connections and runs without C2.
         SIGNATURES_AND_DATA;
@@ -35,6 +35,8 @@ public final class NativeCrypto {
                 case "Signature" -> name.contains("RSA") || name.contains("ECDSA") || name.startsWith("ED");
                 // ACCP would convert a key of the JDK at each use.
                 case "KeyFactory" -> name.equals("RSA") || name.equals("EC");
+                // A Java client generates a P-256 key for each handshake, also if the server then selects X25519.
+                case "KeyPairGenerator" -> name.equals("EC");
                 case "Cipher" -> this == SIGNATURES_AND_DATA && name.equals("AES/GCM/NOPADDING");
                 case "MessageDigest" -> this == SIGNATURES_AND_DATA && name.equals("SHA-256");
                 default -> false;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.crypto.NativeCrypto;
 import dev.cetera.crypto.NativeCrypto.Scope;
 import java.security.KeyFactory;
+import java.security.KeyPairGenerator;
 import java.security.MessageDigest;
 import java.security.Provider;
 import java.security.SecureRandom;
@@ -39,6 +40,7 @@ final class NativeCryptoTest {
                     .as(algorithm)
                     .isTrue();
         }
+        assertThat(isNative(KeyPairGenerator.getInstance("EC").getProvider())).isTrue();
         assertThat(isNative(KeyFactory.getInstance("EC").getProvider())).isTrue();
         assertThat(isNative(Cipher.getInstance("AES/GCM/NoPadding").getProvider()))
                 .isEqualTo(isDataNative);
