@@ -20,14 +20,14 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /// Each situation that `--autopilot` handles, with real processes under constant writes.
 @Tag("interop")
-@Order(8)
+@Isolated("beside two other clusters on two cores, a learner's TLS connections time out")
 class AutopilotInteropTest {
     private static final Program CETERA = Program.underTest().withFlags("--autopilot");
     private static final String LATEST = "--initial-cluster-release=latest";
