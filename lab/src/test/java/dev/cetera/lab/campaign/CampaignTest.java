@@ -12,6 +12,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// A short campaign; `bin/lab campaign --minutes N` is the long one. It asserts only safety guarantees,
 /// because a busy machine may be slow.
 @Tag("interop")
+@Isolated("its load and its members' compilers take both cores")
 class CampaignTest {
     /// Starts with a crash loop for one member, and with an aborted snapshot transfer for three.
     private static final long SEED = 18;

@@ -12,17 +12,17 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// `ceteractl cluster upgrade` and `downgrade` between real etcd releases, under constant writes.
 @Tag("interop")
-@Order(3)
+@Isolated("beside two other clusters on two cores, members take too long to start")
 class ReleaseChangeInteropTest {
     /// The strict check would delay each change of membership until all members have been connected for 5 s.
     private static final String NO_STRICT_RECONFIG = "--strict-reconfig-check=false";

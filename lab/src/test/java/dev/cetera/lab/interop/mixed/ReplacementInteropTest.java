@@ -15,16 +15,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Replaces three Go members one by one with Cetera, and back, under constant writes.
 @Tag("interop")
-@Order(2)
+@Isolated("beside two other clusters on two cores, members take too long to start")
 class ReplacementInteropTest {
     /// More than the 5000 entries that a leader keeps behind its snapshot, so that an empty member needs a snapshot.
     private static final int BACKLOG = 5600;
