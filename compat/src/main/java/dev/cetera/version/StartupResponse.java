@@ -3,8 +3,8 @@ package dev.cetera.version;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/// What the client port of a starting member sends to an HTTP/1 client without TLS. The request has had no effect,
-/// so even a write may be sent to another member. Stateless.
+/// What a starting member of an earlier Cetera build sends to an HTTP/1 client without TLS. The request has had no
+/// effect, so even a write may be sent to another member. This build lets requests wait, as etcd does. Stateless.
 public final class StartupResponse {
     /// The header that distinguishes this response from other 503 responses.
     public static final String HEADER = "X-Cetera-Starting";
@@ -28,16 +28,6 @@ public final class StartupResponse {
     public static boolean isOmittedFor(byte[] requestPrefix) {
         return (requestPrefix.length > 0 && requestPrefix[0] == TLS_HANDSHAKE)
                 || new String(requestPrefix, StandardCharsets.US_ASCII).startsWith("PRI ");
-    }
-
-    /// Returns the response.
-    ///
-    /// @param withBody false for a HEAD request
-    public static byte[] encode(boolean withBody) {
-        var body = REASON + "\n";
-        var head = PREFIX + "Content-Type: text/plain; charset=utf-8\r\nContent-Length: " + body.length()
-                + "\r\nConnection: close\r\n\r\n";
-        return (withBody ? head + body : head).getBytes(StandardCharsets.US_ASCII);
     }
 
     /// Returns whether the first bytes from a member are those of this response.

@@ -27,7 +27,6 @@ final class FakeMember implements NodeFactory, NodeFactory.RunningMember {
     final CompletableFuture<Void> ready;
     boolean closed;
     boolean leadershipTransferred;
-    Runnable beforePublished = () -> {};
     Runnable onLeadershipTransfer = () -> {};
     Runnable onLinger = () -> {};
     Supplier<List<ServerServiceDefinition>> services = List::of;
@@ -55,7 +54,6 @@ final class FakeMember implements NodeFactory, NodeFactory.RunningMember {
 
     @Override
     public RunningMember start(Config config, Metrics metrics, PeerAccess peerAccess, Consumer<Throwable> onExit) {
-        beforePublished = peerAccess.acceptClients();
         return this;
     }
 

@@ -294,27 +294,22 @@ final class StandaloneTest {
         return ((Outcome.Run) CommandLine.read(args, Map.of())).config();
     }
 
-    /// A TCP probe may have to succeed before the next member is started, but HTTP clients must fail over.
+    /// A TCP probe may have to succeed before the next member is started. Patroni tries another member after a
+    /// timeout, but not after an error response.
     @Test
-    void theClientPortRespondsWith503WhileTheMemberWaitsForAQuorum() throws Exception {
+    void httpRequestsWaitWhileTheMemberWaitsForAQuorum() throws Exception {
         var member = new FakeMember(new CompletableFuture<>());
         int port = freePort();
         var config = withClientUrls(
                 "http://" + UNUSED_LOOPBACK + ":" + port,
                 "--initial-cluster=s1=http://127.0.0.1:0,s2=http://127.0.0.1:1");
-        try (var cetera = startMember(config, member, _ -> {}, _ -> {});
-                var http = HttpClient.newHttpClient()) {
+        try (var cetera = startMember(config, member, _ -> {}, _ -> {})) {
             assertThat(cetera.clientAddresses()).containsExactly(new InetSocketAddress(UNUSED_LOOPBACK, port));
-            awaitStartupResponse(http, port);
             assertThatThrownBy(() -> startMember(config, new FakeMember(new CompletableFuture<>()), _ -> {}, _ -> {}))
                     .hasMessage("listen tcp " + UNUSED_LOOPBACK + ":" + port + ": bind: address already in use");
-            assertThat(exchange(port, "POST / HTTP/1.0\r\n\r\n" + "x".repeat(20_000)))
-                    .endsWith("\r\n\r\nthe member is starting, or waits for a quorum\n");
-            assertThat(exchange(port, "HEAD / HTTP/1.0\r\n\r\n")).endsWith("Connection: close\r\n\r\n");
-
-            member.beforePublished.run();
             try (var socket = send(port, GET_VERSION)) {
-                assertHeld(socket);
+                socket.setSoTimeout(4000);
+                assertThatThrownBy(socket.getInputStream()::read).isInstanceOf(SocketTimeoutException.class);
                 member.ready.complete(null);
                 assertThat(readAll(socket)).contains(" 200 OK");
             }
@@ -332,27 +327,9 @@ final class StandaloneTest {
         return new String(socket.getInputStream().readAllBytes(), US_ASCII);
     }
 
-    private static String exchange(int port, String request) throws IOException {
-        try (var socket = send(port, request)) {
-            return readAll(socket);
-        }
-    }
-
     private static void assertHeld(Socket socket) throws IOException {
         socket.setSoTimeout(200);
         assertThatThrownBy(socket.getInputStream()::read).isInstanceOf(SocketTimeoutException.class);
-    }
-
-    private static void awaitStartupResponse(HttpClient http, int port) {
-        Await.await("the port responds", Duration.ofSeconds(60), () -> {
-            try {
-                return http.send(httpGet(port, "/version"), BodyHandlers.ofString())
-                                .statusCode()
-                        == 503;
-            } catch (IOException e) {
-                return false;
-            }
-        });
     }
 
     @Test

@@ -31,10 +31,8 @@ import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -50,10 +48,6 @@ final class ClientPort implements AutoCloseable {
 
     /// The time for the last requests of a member that has served throughout its grace period.
     private static final long MIN_GRACE_MILLIS = 1000;
-
-    /// How long after the ports are created an HTTP request still waits for the member, instead of failing over. It
-    /// covers a restart and an election at the default timeouts.
-    private static final long HTTP_HOLD_MILLIS = 3000;
 
     private final Config config;
     private final Metrics metrics;
@@ -108,28 +102,12 @@ final class ClientPort implements AutoCloseable {
                 metrics,
                 beforeRouter,
                 ConnectionTimeouts.DEFAULT);
-        if (!isSingleMember(config)) {
-            var _ = eventLoops
-                    .acceptors()
-                    .schedule(port.startupResponder()::start, HTTP_HOLD_MILLIS, TimeUnit.MILLISECONDS);
-        }
         if (config.profiling() == Profiling.SERVED) {
             LOG.info("pprof is enabled under /debug/pprof");
         }
         for (var address : addresses) {
             LOG.info("listening for client requests on " + address.displayAddress());
         }
-    }
-
-    private static boolean isSingleMember(Config config) {
-        return !config.settings().get(MemberSetting.AUTOPILOT)
-                && Arrays.stream(config.bootstrap().initialCluster().split(",", -1))
-                        .allMatch(entry -> entry.startsWith(config.name() + "="));
-    }
-
-    /// Makes all requests wait until [#serve], which follows shortly.
-    void holdRequests() {
-        port.startupResponder().stop();
     }
 
     /// Adds the services that only clients are offered to the member's, and returns them all.

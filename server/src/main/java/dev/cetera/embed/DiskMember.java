@@ -108,7 +108,6 @@ final class DiskMember implements NodeFactory.RunningMember {
                 .withRelease(peerAccess.release())
                 .withTokens(tokenProvider)
                 .withCatchUp(catchUp)
-                .withBeforePublished(peerAccess.acceptClients())
                 .withOnRemoved(() -> onFatal.accept(new RemovedException()));
         var memberConfig = memberConfig(config);
         var reclaimer = new Reclaimer(error ->

@@ -118,7 +118,7 @@ final class MemberServer {
         clientListener = clients;
         SettingsLogger.logSummary(config, release.get());
         var access =
-                new NodeFactory.PeerAccess(peers.transport(), peers.clientListener(), release, clients::holdRequests);
+                new NodeFactory.PeerAccess(peers.transport(), peers.clientListener(), release);
         var running = factory.start(config, metrics, access, onFatal);
         member = running;
         var node = running.node();

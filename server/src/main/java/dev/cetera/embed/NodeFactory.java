@@ -21,10 +21,8 @@ import java.util.function.Consumer;
 @FunctionalInterface
 public interface NodeFactory {
     /// A member's peer transport and client, and the release that it presents to its peers.
-    ///
-    /// @param acceptClients makes the client ports hold all requests until the member serves
     record PeerAccess(
-            RaftTransport transport, PeerClient peerClient, PresentedRelease release, Runnable acceptClients) {}
+            RaftTransport transport, PeerClient peerClient, PresentedRelease release) {}
 
     /// A member that has been started.
     interface RunningMember {

@@ -85,7 +85,6 @@ public final class MuxListener implements AutoCloseable {
 
     private static final KeepAlive NO_PINGS = new KeepAlive(0, 0, 0);
 
-    private final StartupResponder startupResponder;
     private final List<Server> servers;
     private final List<SocketAddress> socketFiles;
     private final CompletableFuture<HttpRouter> routerFuture;
@@ -148,12 +147,10 @@ public final class MuxListener implements AutoCloseable {
     private MuxListener(
             List<Address> addresses,
             List<Server> servers,
-            StartupResponder startupResponder,
             ListenerContext context,
             CompletableFuture<HttpRouter> routerFuture,
             DeferredRegistry services) {
         this.servers = servers;
-        this.startupResponder = startupResponder;
         this.socketFiles = addresses.stream()
                 .map(Address::socket)
                 .filter(address -> !(address instanceof InetSocketAddress))
@@ -213,13 +210,12 @@ public final class MuxListener implements AutoCloseable {
                 eventLoops.unsentBudget(),
                 eventLoops.clientMemory());
         var tracerFactory = new ByteCountingTracerFactory(traffic);
-        var startupResponder = new StartupResponder();
         var servers = bind(
                 addresses,
-                address -> builder(eventLoops, address, maxMessageBytes, keepAlive, context, startupResponder, services)
+                address -> builder(eventLoops, address, maxMessageBytes, keepAlive, context, services)
                         .workerEventLoopGroup(eventLoops.clientLoops())
                         .addStreamTracerFactory(tracerFactory));
-        return new MuxListener(addresses, servers, startupResponder, context, routerFuture, services);
+        return new MuxListener(addresses, servers, context, routerFuture, services);
     }
 
     /// Binds all peer addresses. Until [#serve], gRPC connections wait and HTTP/1.1 requests follow
@@ -255,12 +251,11 @@ public final class MuxListener implements AutoCloseable {
                 DirectServices.uncounted(services),
                 eventLoops.unsentBudget(),
                 eventLoops.peerMemory());
-        var startupResponder = new StartupResponder();
         var servers = bind(
                 addresses,
-                address -> builder(eventLoops, address, maxMessageBytes, NO_PINGS, context, startupResponder, services)
+                address -> builder(eventLoops, address, maxMessageBytes, NO_PINGS, context, services)
                         .workerEventLoopGroup(eventLoops.peerLoops()));
-        return new MuxListener(addresses, servers, startupResponder, context, routerFuture, services);
+        return new MuxListener(addresses, servers, context, routerFuture, services);
     }
 
     /// Returns a server builder with everything configured except the worker event loops.
@@ -270,11 +265,10 @@ public final class MuxListener implements AutoCloseable {
             int maxMessageBytes,
             KeepAlive keepAlive,
             ListenerContext context,
-            StartupResponder startupResponder,
             DeferredRegistry services) {
         long minPingNanos = keepAlive.minTimeNanos() > 0 ? keepAlive.minTimeNanos() : DEFAULT_MIN_PING_INTERVAL_NANOS;
         var credentials = InternalNettyServerCredentials.create(
-                ProtocolDetector.negotiator(context, startupResponder, address, minPingNanos));
+                ProtocolDetector.negotiator(context, address, minPingNanos));
         var channelFactory = new ReflectiveChannelFactory<ServerChannel>(eventLoops.channelType(address.socket()));
         var builder = NettyServerBuilder.forAddress(address.socket(), credentials)
                 .bossEventLoopGroup(eventLoops.acceptors())
@@ -334,10 +328,6 @@ public final class MuxListener implements AutoCloseable {
         } else {
             builder.keepAliveTime(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
         }
-    }
-
-    public StartupResponder startupResponder() {
-        return startupResponder;
     }
 
     /// Serves the waiting connections and all later ones.

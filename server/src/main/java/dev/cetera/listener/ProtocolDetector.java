@@ -38,7 +38,6 @@ final class ProtocolDetector extends ByteToMessageDecoder {
 
     private final GrpcHttp2ConnectionHandler grpcHandler;
     private final ListenerContext context;
-    private final StartupResponder startupResponder;
     private final @Nullable SSLSession session;
     private final ServedProtocols protocols;
     private final long minPingNanos;
@@ -48,7 +47,6 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     private ProtocolDetector(
             GrpcHttp2ConnectionHandler grpcHandler,
             ListenerContext context,
-            StartupResponder startupResponder,
             @Nullable SSLSession session,
             ServedProtocols protocols,
             long minPingNanos) {
@@ -56,7 +54,6 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         this.minPingNanos = minPingNanos;
         this.grpcHandler = grpcHandler;
         this.context = context;
-        this.startupResponder = startupResponder;
         this.session = session;
         this.deadline = new ConnectionDeadline(context.timeouts().firstBytesMillis());
     }
@@ -64,7 +61,6 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     /// Returns a replacement for gRPC's protocol negotiator.
     static ProtocolNegotiator negotiator(
             ListenerContext context,
-            StartupResponder startupResponder,
             MuxListener.Address address,
             long minPingNanos) {
         var plaintext = InternalProtocolNegotiators.serverPlaintext();
@@ -83,7 +79,6 @@ final class ProtocolDetector extends ByteToMessageDecoder {
                         session -> new ProtocolDetector(
                                 grpcHandler,
                                 context,
-                                startupResponder,
                                 session,
                                 address.options().protocols(),
                                 minPingNanos));
@@ -127,7 +122,6 @@ final class ProtocolDetector extends ByteToMessageDecoder {
                 } else {
                     context.readGate().hold(ctx.channel());
                     context.readGate().whenOpen(ctx.channel(), () -> switchToHttp(ctx));
-                    startupResponder.add(ctx, /* isHead= */ in.getByte(in.readerIndex()) == 'H');
                 }
                 return;
             }
@@ -176,7 +170,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
 
     private void switchToHttp(ChannelHandlerContext ctx) {
         if (ctx.isRemoved()) {
-            return; // the connection closed, or got the startup response, while waiting
+            return; // the connection closed while waiting
         }
         if (protocols == ServedProtocols.GRPC) {
             var _ = ctx.close();

@@ -69,7 +69,7 @@ final class DiskMemberTest {
                 config,
                 metrics,
                 new NodeFactory.PeerAccess(
-                        RaftTransport.NONE, PeerClient.NONE, new PresentedRelease(Releases.DEFAULT), () -> {}),
+                        RaftTransport.NONE, PeerClient.NONE, new PresentedRelease(Releases.DEFAULT)),
                 _ -> {});
         try {
             member.ready().get(60, TimeUnit.SECONDS);

@@ -84,7 +84,7 @@ final class EmbeddedFrontEnd implements TimeSource, AutoCloseable {
         var services = new Services(
                 node, limits, new Metrics(Metrics.Detail.BASIC), List.of(watches.service(limits)), workerTasks::add);
         var negotiator = ProtocolDetector.negotiator(
-                context(services), new StartupResponder(), new MuxListener.Address(LocalAddress.ANY, "embedded"), 0);
+                context(services), new MuxListener.Address(LocalAddress.ANY, "embedded"), 0);
         server = NettyServerBuilder.forAddress(LocalAddress.ANY, InternalNettyServerCredentials.create(negotiator))
                 .bossEventLoopGroup(loops)
                 .workerEventLoopGroup(loops)

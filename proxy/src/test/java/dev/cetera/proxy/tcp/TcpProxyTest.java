@@ -113,8 +113,9 @@ class TcpProxyTest {
     /// The bytes 22 and 3 begin a TLS handshake.
     @ParameterizedTest
     @ValueSource(strings = {"GET ", "PRI ", "\026\003\001\001"})
-    void aConnectionToAStartingMemberMovesToTheNextEndpoint(String text) throws Exception {
+    void aConnectionToAStartingMemberOfAnEarlierBuildMovesToTheNextEndpoint(String text) throws Exception {
         var requestPrefix = text.getBytes(StandardCharsets.US_ASCII);
+        var response = "HTTP/1.1 503 Service Unavailable\r\nX-Cetera-Starting: 1\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
         try (var startingMember = listen();
                 var member = listen();
                 var gateway = gateway(startingMember.getLocalPort(), member.getLocalPort());
@@ -123,7 +124,7 @@ class TcpProxyTest {
             try (var accepted = startingMember.accept()) {
                 assertThat(accepted.getInputStream().readNBytes(requestPrefix.length))
                         .isEqualTo(requestPrefix);
-                accepted.getOutputStream().write(text.equals("GET ") ? StartupResponse.encode(true) : new byte[0]);
+                accepted.getOutputStream().write(text.equals("GET ") ? response : new byte[0]);
             }
             try (var accepted = member.accept()) {
                 client.getOutputStream().write(2);

@@ -34,7 +34,6 @@ public final class NodeEnvironment implements Cloneable {
     private Executor readExecutor = Runnable::run;
     private int rebuildThreads = 1;
     private Executor compactionScheduler = _ -> {};
-    private Runnable beforePublished = () -> {};
     private Runnable onPublished = () -> {};
     private Runnable onRemoved = () -> {};
 
@@ -139,11 +138,6 @@ public final class NodeEnvironment implements Cloneable {
         return copyWith(copy -> copy.compactionScheduler = scheduler);
     }
 
-    /// Sets the callback that runs once, just before the publication is logged. Tools connect when they see that line.
-    public NodeEnvironment withBeforePublished(Runnable callback) {
-        return copyWith(copy -> copy.beforePublished = callback);
-    }
-
     /// Sets the callback that runs once, when this member's attributes are published and it may serve clients.
     public NodeEnvironment withOnPublished(Runnable callback) {
         return copyWith(copy -> copy.onPublished = callback);
@@ -221,10 +215,6 @@ public final class NodeEnvironment implements Cloneable {
 
     public Executor compactionScheduler() {
         return compactionScheduler;
-    }
-
-    public Runnable beforePublished() {
-        return beforePublished;
     }
 
     public Runnable onPublished() {

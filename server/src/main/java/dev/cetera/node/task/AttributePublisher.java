@@ -41,7 +41,6 @@ final class AttributePublisher {
     private final Consumer<Callback<Long>> linearize;
     private final PresentedRelease release;
     private final PeerReleases peerReleases;
-    private final Runnable beforePublished;
     private final Runnable publishedCallback;
     private final RetryGuard retryGuard = new RetryGuard();
 
@@ -70,7 +69,6 @@ final class AttributePublisher {
             Consumer<Callback<Long>> linearize,
             PeerReleases peerReleases,
             PresentedRelease release,
-            Runnable beforePublished,
             Runnable publishedCallback) {
         this.config = config;
         this.memberId = memberId;
@@ -82,7 +80,6 @@ final class AttributePublisher {
         this.linearize = linearize;
         this.peerReleases = peerReleases;
         this.release = release;
-        this.beforePublished = beforePublished;
         this.publishedCallback = publishedCallback;
         var _ = waitWarningGuard.tryBegin(time.nanos(), config.requestTimeoutNanos());
     }
@@ -164,7 +161,6 @@ final class AttributePublisher {
             isPublished = true;
             caughtUp = true;
             followCluster();
-            beforePublished.run();
             logPublished();
             PeerUrlCheck.warnIfMoved(config, members.get().member(memberId));
             publishedCallback.run();

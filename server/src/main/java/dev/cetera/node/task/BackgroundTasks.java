@@ -91,7 +91,6 @@ public final class BackgroundTasks {
                 linearize,
                 peerReleases,
                 environment.release(),
-                environment.beforePublished(),
                 environment.onPublished());
         this.versionMonitor = new VersionMonitor(
                 memberId,

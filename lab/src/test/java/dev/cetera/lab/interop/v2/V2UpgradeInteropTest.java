@@ -114,9 +114,6 @@ final class V2UpgradeInteropTest {
             try {
                 var member = members.get(attempts % members.size());
                 var response = http.send(member, "PUT", "/v2/keys/load/" + value, "prevExist=false&value=" + value);
-                if (response.statusCode() == 503 && response.body().startsWith("the member is starting")) {
-                    continue;
-                }
                 assertThat(response.statusCode()).as(response.body()).isIn(201, 500);
                 if (response.statusCode() == 201) {
                     acknowledged.put(value, V2Http.index(response));
