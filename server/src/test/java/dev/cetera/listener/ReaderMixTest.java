@@ -232,6 +232,26 @@ final class ReaderMixTest {
         });
     }
 
+    /// The slow watchers need minutes, and one of their values takes 10 s.
+    @Test
+    void largeEventTakesItsTurnAmongSmallerOnes() throws Exception {
+        run(BUDGET, member -> {
+            var random = new Random(1);
+            int sites = (int) (EmbeddedFrontEnd.EVENT_BYTES / 60_000);
+            for (int i = 0; i < 10 * sites; i++) {
+                member.watches.putInThePast("site/" + i % sites, random.nextInt(70_000, 120_000));
+            }
+            var fast = member.connect(GRPC_GO).watch("config");
+            for (int i = 0; i < sites; i++) {
+                member.connect(NETTY).withLink(10_000).watch("site/" + i);
+            }
+            member.runFor(20);
+            member.watches.put("config", 200_000);
+            member.runFor(15);
+            assertThat(fast.messageCount()).isEqualTo(2);
+        });
+    }
+
     @Test
     void stalledWatchersEndOnlyWhenAnotherWaits() throws Exception {
         run(BUDGET, member -> {

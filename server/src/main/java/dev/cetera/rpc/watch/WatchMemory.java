@@ -19,9 +19,6 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// Bounds the memory of all watchers, and of the events that clients have not read yet. Thread-safe.
 public final class WatchMemory {
-    /// Exceeds the history pages that are read while memory is short, unless they have a large value.
-    private static final int MEDIUM_BYTES = 128 << 10;
-
     private final HeapShare watcherShare;
     private final HeapShare eventShare;
     private final long eventLimitBytes;
@@ -105,10 +102,11 @@ public final class WatchMemory {
         return !allowsResponse(Long.MAX_VALUE);
     }
 
-    /// Returns whether a response may be sent. Smaller ones may exceed the budget by up to a fifth, so that they do not
-    /// wait for the slow readers of larger ones. [Budget#EVENTS] covers that.
+    /// Returns whether a response may be sent. Small ones may exceed the budget by up to a fifth, so that they do not
+    /// wait for the slow readers of larger ones. [Budget#EVENTS] covers that. All others have one limit, and so take
+    /// turns: slow readers would keep the usage between two limits.
     boolean allowsResponse(long bytes) {
-        int percent = bytes <= UnsentBudget.SMALL_BYTES ? 120 : bytes <= MEDIUM_BYTES ? 110 : 100;
+        int percent = bytes <= UnsentBudget.SMALL_BYTES ? 120 : 100;
         long scaledBytes = eventBytes.get() * 100 / percent;
         return scaledBytes <= eventLimitBytes && eventShare.allows(scaledBytes);
     }
