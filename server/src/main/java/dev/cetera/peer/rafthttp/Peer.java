@@ -60,7 +60,10 @@ final class Peer {
     /// Queues a message on one channel, or drops it. Nothing is written until [#wake].
     void send(Message message) {
         if (message instanceof Message.Health) {
-            var _ = messageWriter.offer(message); // the next report replaces a lost one
+            // The next report replaces a lost one. A peer that cannot dial this member requests no stream.
+            if (messageWriter.offer(message) == StreamWriter.OfferResult.DETACHED && messageReader.carriesReports()) {
+                var _ = pipeline.offer(message);
+            }
             return;
         }
         var channel = StreamType.APPEND.bufferName;
@@ -93,7 +96,7 @@ final class Peer {
     }
 
     boolean supportsFailover() {
-        return status.supportsFailover;
+        return status.supportsFailover || messageReader.carriesReports();
     }
 
     private void reportDropped(String channel) {

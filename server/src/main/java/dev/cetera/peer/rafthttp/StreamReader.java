@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Reads one stream from a peer: requests it, delivers its messages, and reconnects when it ends. Confined to its event
-/// loop, except [#isEstablished].
+/// loop, except [#isEstablished] and [#carriesReports].
 final class StreamReader {
     private static final int MAX_ERROR_BODY = 4096;
 
@@ -52,6 +52,7 @@ final class StreamReader {
     private @Nullable Attempt currentAttempt;
     private boolean closed;
     private volatile boolean established;
+    private volatile boolean carriesReports;
 
     StreamReader(
             long peerId,
@@ -77,6 +78,11 @@ final class StreamReader {
 
     boolean isEstablished() {
         return established;
+    }
+
+    /// Returns whether the peer has sent a health report on the current connection.
+    boolean carriesReports() {
+        return carriesReports;
     }
 
     private void dial() {
@@ -288,6 +294,8 @@ final class StreamReader {
         private void deliver(Decoded decoded) {
             if (decoded instanceof Decoded.RaftMessage(Message.AppendAccepted reply)) {
                 status.onAcknowledged(reply.index());
+            } else if (decoded instanceof Decoded.RaftMessage(Message.Health _)) {
+                carriesReports = true;
             }
             if (peerContext.messageReceiver().receiveFromStream(decoded, peerId) == MessageReceiver.Outcome.DROPPED
                     && status.isActive()
@@ -382,6 +390,7 @@ final class StreamReader {
         void stop() {
             finished = true;
             established = false;
+            carriesReports = false;
             if (channel != null) {
                 var _ = channel.close();
             }

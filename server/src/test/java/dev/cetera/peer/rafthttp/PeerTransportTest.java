@@ -372,12 +372,30 @@ final class PeerTransportTest {
         awaitStreams(announcing, 2);
         awaitStreams(plain, 1);
 
+        assertThat(announcing.peerTransport.supportsFailover(2)).isFalse();
         var last = new Message.TimeoutNow(2, 1, 3);
         announcing.peerTransport.send(List.of(new Message.Health(2, 1, new byte[3]), last));
         plain.peerTransport.send(List.of(new Message.Health(1, 2, new byte[3])));
         await("the report", TIMEOUT, () -> announcing.raftReceiver.received.peek() instanceof Message.Health);
         await("the last message", TIMEOUT, () -> plain.raftReceiver.received.contains(last));
         assertThat(plain.raftReceiver.received).containsExactly(last);
-        assertThat(announcing.peerTransport.supportsFailover(2)).isFalse();
+    }
+
+    @Test
+    void reportsArePostedToAReportingPeerThatCannotDial() {
+        var hidden = member(1);
+        var other = member(2);
+        hidden.raftReceiver.supportsFailover = true;
+        other.raftReceiver.supportsFailover = true;
+        hidden.start(hidden.asMember(), other.asMember());
+        other.start(Member.of(1, List.of("http://127.0.0.1:1"), "m1"), other.asMember());
+
+        await("the posted report", TIMEOUT, () -> {
+            other.peerTransport.send(List.of(new Message.Health(1, 2, new byte[3])));
+            hidden.peerTransport.send(List.of(new Message.Health(2, 1, new byte[3])));
+            return other.raftReceiver.received.peek() instanceof Message.Health;
+        });
+        assertThat(hidden.peerTransport.supportsFailover(2)).isTrue();
+        assertThat(other.peerTransport.receivesFrom(1)).isFalse();
     }
 }
