@@ -266,6 +266,7 @@ final class HealthMonitor {
                 isUnreliable(),
                 links.heard(),
                 links.connected(),
-                observedStalls());
+                observedStalls(),
+                thresholds.linkTimeout() * thresholds.tickMillis());
     }
 }

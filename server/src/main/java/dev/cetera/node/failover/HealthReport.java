@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /// What a member reports to its peers several times in an election timeout. Immutable.
 ///
-/// The encoding is a byte of flags and the lists, each as a count byte and 8-byte IDs. Older builds omit the last
-/// list. Further bytes are ignored.
+/// The encoding is a byte of flags, the lists, each as a count byte and 8-byte IDs, and 4 bytes of timeout. Older
+/// builds omit the timeout, or also the last list. Further bytes are ignored.
 ///
 /// @param isServing whether it is in contact with a leader, or leads a quorum
 /// @param canLead whether it would serve promptly as the leader
@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// @param heard the peers from which it receives messages
 /// @param connected those of them that also receive its own
 /// @param stalled the members that it has itself observed to make no entries durable
+/// @param linkTimeoutMillis its own [Thresholds#linkTimeout], which spans two of its reports; 0 from older builds
 record HealthReport(
         boolean isServing,
         boolean canLead,
@@ -27,7 +28,8 @@ record HealthReport(
         boolean isUnreliable,
         List<Long> heard,
         List<Long> connected,
-        List<Long> stalled) {
+        List<Long> stalled,
+        int linkTimeoutMillis) {
     /// The number of peers whose IDs fit a message three times.
     static final int MAX_PEERS = 40;
 
@@ -43,7 +45,7 @@ record HealthReport(
     }
 
     byte[] encode() {
-        var out = ByteBuffer.allocate(4 + Long.BYTES * (heard.size() + connected.size() + stalled.size()));
+        var out = ByteBuffer.allocate(8 + Long.BYTES * (heard.size() + connected.size() + stalled.size()));
         out.put((byte) ((isServing ? SERVING : 0)
                 | (canLead ? CAN_LEAD : 0)
                 | (isCommitBlocked ? COMMIT_BLOCKED : 0)
@@ -53,7 +55,7 @@ record HealthReport(
             out.put((byte) ids.size());
             ids.forEach(out::putLong);
         }
-        return out.array();
+        return out.putInt(linkTimeoutMillis).array();
     }
 
     /// Returns null if the report is truncated.
@@ -69,7 +71,8 @@ record HealthReport(
                     (flags & UNRELIABLE) != 0,
                     readIds(in),
                     readIds(in),
-                    in.hasRemaining() ? readIds(in) : List.of());
+                    in.hasRemaining() ? readIds(in) : List.of(),
+                    in.hasRemaining() ? in.getInt() : 0);
         } catch (BufferUnderflowException _) {
             return null;
         }

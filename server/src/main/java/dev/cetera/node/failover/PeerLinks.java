@@ -50,11 +50,13 @@ final class PeerLinks {
 
     private final long self;
     private final Thresholds thresholds;
-    private final int timeoutTicks;
     private final Map<Long, Link> links = new TreeMap<>();
     private final Set<Long> partialSenders = ConcurrentHashMap.newKeySet();
     private ConfState conf = ConfState.NONE;
     private long now;
+
+    /// The longest link timeout of any member, because one with a longer election timeout reports less often.
+    private int timeoutTicks;
 
     PeerLinks(long self, Thresholds thresholds) {
         this.self = self;
@@ -117,6 +119,9 @@ final class PeerLinks {
             }
         }
         now++;
+        timeoutTicks = links.values().stream()
+                .mapToInt(link -> link.report == null ? 0 : link.report.linkTimeoutMillis() / thresholds.tickMillis())
+                .reduce(thresholds.linkTimeout(), Math::max);
         var current = raft.confState();
         boolean isLeader = raft.status().role() == Role.LEADER;
         if (!current.equals(conf)) {

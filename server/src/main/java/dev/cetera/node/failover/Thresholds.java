@@ -5,6 +5,7 @@ import java.util.concurrent.TimeUnit;
 
 /// The durations by which faults are judged, in ticks. Immutable.
 ///
+/// @param tickMillis the length of a tick
 /// @param report the interval between health reports
 /// @param linkTimeout the silence after which a link counts as down; it spans at least two reports
 /// @param cutDelay how much longer a link must be down before the leadership moves, so that the other members notice
@@ -16,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 /// @param hung the request timeout, after which an overdue operation counts as hung; etcd's probes then fail too
 /// @param dead the time after which a hung backend fails liveness probes; it exceeds their usual timeouts
 record Thresholds(
+        int tickMillis,
         int report,
         int linkTimeout,
         int cutDelay,
@@ -37,9 +39,10 @@ record Thresholds(
 
     static Thresholds of(MemberConfig config) {
         int election = config.electionTicks();
-        int hung =
-                (int) (TimeUnit.NANOSECONDS.toMillis(config.requestTimeoutNanos()) / Math.max(1, config.tickMillis()));
+        int tickMillis = Math.max(1, config.tickMillis());
+        int hung = (int) (TimeUnit.NANOSECONDS.toMillis(config.requestTimeoutNanos()) / tickMillis);
         return new Thresholds(
+                tickMillis,
                 election / 5,
                 election / 2 + 1,
                 election * 2 / 5,

@@ -22,7 +22,7 @@ class OverdueSyncsTest {
         "20 -50 20, true"
     })
     void onlyConsecutiveOverdueSyncsCount(String history, boolean isLasting) {
-        var syncs = new OverdueSyncs(10, new Thresholds(2, 6, 4, 8, 10, 50, 100, 70, 280));
+        var syncs = new OverdueSyncs(10, new Thresholds(100, 2, 6, 4, 8, 10, 50, 100, 70, 280));
         for (var step : history.split(" ", -1)) {
             int ticks = Integer.parseInt(step);
             for (int i = 0; i < Math.abs(ticks); i++) {
