@@ -4,22 +4,14 @@ import java.util.List;
 
 /// A member's view of its own health and that of its peers, at one tick. Immutable.
 ///
-/// @param liveness whether its backend completes its commits, without which etcd fails its liveness probes
-/// @param service whether it has a leader that commits, and a backend that makes progress
-/// @param durability whether it makes entries durable, and so counts towards the quorum
-/// @param isWithdrawn whether it is not ready because of a fault that would stop writes if another member stopped
 /// @param hasStalledDisk whether its WAL or backend is hung or full, even if memory still hides that
 /// @param faults its faults, each as the end of the sentence "The member is ..."
 /// @param cutLinks the peers that other members reach and this one does not
 /// @param stalledMembers the members that are known to make no entries durable, possibly including this one
 /// @param unreliableMembers the members whose disks it has found too slow or full, possibly including this one
 /// @param successors the voters that could lead next, best first; empty unless this member is the leader
-
 public record Assessment(
-        Verdict liveness,
-        Verdict service,
-        Verdict durability,
-        boolean isWithdrawn,
+        Probes probes,
         boolean hasStalledDisk,
         List<String> faults,
         List<Long> cutLinks,
@@ -27,10 +19,7 @@ public record Assessment(
         List<Long> unreliableMembers,
         List<Long> successors) {
     public static final Assessment HEALTHY = new Assessment(
-            Verdict.PASS,
-            Verdict.PASS,
-            Verdict.PASS,
-            false,
+            new Probes(Verdict.PASS, Verdict.PASS, Verdict.PASS, false),
             false,
             List.of(),
             List.of(),
@@ -47,11 +36,21 @@ public record Assessment(
         FAIL
     }
 
-    /// Returns whether the member can serve and counts towards the quorum.
-    public Verdict readiness() {
-        if (isWithdrawn) {
-            return Verdict.FAIL;
+    /// What the member's probes report.
+    ///
+    /// @param liveness whether its backend completes its commits, without which etcd fails its liveness probes
+    /// @param service whether a member of etcd would serve in its place
+    /// @param durability whether it makes entries durable, and so counts towards the quorum
+    /// @param isWithdrawn whether it has a fault that would stop writes if another member stopped
+    public record Probes(Verdict liveness, Verdict service, Verdict durability, boolean isWithdrawn) {
+        /// Returns whether `/health` passes or waits.
+        public boolean isHealthy() {
+            return service != Verdict.FAIL && durability != Verdict.FAIL;
         }
-        return service.compareTo(durability) > 0 ? service : durability;
+
+        /// Returns whether `/readyz` passes or waits.
+        public boolean isReady() {
+            return isHealthy() && !isWithdrawn;
+        }
     }
 }

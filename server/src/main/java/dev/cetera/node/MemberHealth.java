@@ -2,12 +2,13 @@ package dev.cetera.node;
 
 import dev.cetera.cluster.MemberId;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.node.Assessment.Probes;
 import dev.cetera.node.Assessment.Verdict;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
-import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -53,22 +54,27 @@ public final class MemberHealth {
         return Stream.concat(current.faults().stream(), splits).toList();
     }
 
-    /// Reports whether a check passes, once it is no longer pending.
-    public void probe(Function<Assessment, Verdict> check, Consumer<Boolean> onResult) {
-        await(() -> check.apply(current), onResult);
+    /// Reports whether the member is alive, once that is no longer pending.
+    public void probeLiveness(Consumer<Boolean> onResult) {
+        await(() -> current.probes().liveness(), onResult);
     }
 
-    /// Reports true once the member is ready, or false after the request timeout.
-    public void awaitReady(Consumer<Boolean> onResult) {
+    /// Reports whether a check passes, after the overdue disk operations. It waits for one disk after the other,
+    /// because two slow ones may never be on time together.
+    public void probe(Predicate<Probes> check, Consumer<Boolean> onResult) {
+        await(
+                () -> check.test(current.probes()) ? current.probes().service() : Verdict.FAIL,
+                serves -> await(
+                        () -> serves && check.test(current.probes()) ? current.probes().durability() : Verdict.FAIL,
+                        onResult));
+    }
+
+    /// Probes the member's health, but first gives a failing member the request timeout to recover.
+    public void awaitHealthy(Consumer<Boolean> onResult) {
         long deadlineNanos = time.nanos() + requestTimeoutNanos;
         await(
-                () -> {
-                    if (current.readiness() == Verdict.PASS) {
-                        return Verdict.PASS;
-                    }
-                    return time.nanos() - deadlineNanos < 0 ? Verdict.PENDING : Verdict.FAIL;
-                },
-                onResult);
+                () -> current.probes().isHealthy() || time.nanos() - deadlineNanos >= 0 ? Verdict.PASS : Verdict.PENDING,
+                _ -> probe(Probes::isHealthy, onResult));
     }
 
     private void await(Supplier<Verdict> check, Consumer<Boolean> onResult) {

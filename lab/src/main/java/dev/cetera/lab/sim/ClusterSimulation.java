@@ -333,7 +333,7 @@ public final class ClusterSimulation {
     private @Nullable String describeUnreadyMember() {
         return hosts.stream()
                 .filter(host -> host.isUp() && referenceLog.members().contains(host.memberId()))
-                .filter(host -> host.state().health().current().readiness() != Assessment.Verdict.PASS)
+                .filter(host -> !host.state().health().current().probes().equals(Assessment.HEALTHY.probes()))
                 .map(host -> host + " is not ready: " + host.state().health().current())
                 .findFirst()
                 .orElse(null);

@@ -4,12 +4,13 @@ package dev.cetera.lab.sim;
 public enum DiskCondition {
     FAST(0),
     SYNC_400_MS(400),
-    SYNC_2_S(2_000),
+    SYNC_1200_MS(1_200),
+    SYNC_2500_MS(2_500),
     SYNC_6_S(6_000),
     HUNG(1_000_000),
     FULL(0);
 
-    final long syncNanos;
+    public final long syncNanos;
 
     DiskCondition(long syncMillis) {
         syncNanos = syncMillis * EventQueue.MILLISECOND;

@@ -8,6 +8,7 @@ import dev.cetera.http.Request;
 import dev.cetera.http.Response;
 import dev.cetera.logs.Log;
 import dev.cetera.metrics.Metrics;
+import dev.cetera.node.Assessment.Probes;
 import dev.cetera.node.Node;
 import dev.cetera.version.Feature;
 import java.util.Optional;
@@ -71,7 +72,7 @@ final class HealthEndpoint implements HttpRouter.Handler {
             }
             var _ = result.thenAccept(
                     error -> reply.accept(error.map(this::readFailed).orElseGet(this::readSucceeded)));
-            ProbeReads.linearizable(node, error -> result.complete(Optional.ofNullable(error)));
+            ProbeReads.linearizable(node, Probes::isHealthy, error -> result.complete(Optional.ofNullable(error)));
         }
     }
 

@@ -91,7 +91,7 @@ final class ProbeEndpoint implements HttpRouter.Handler {
                 .toList();
         Consumer<@Nullable String> respond = readError -> reply.accept(evaluate(request, selected, readError));
         if (selected.contains(Check.LINEARIZABLE_READ)) {
-            ProbeReads.linearizable(node, respond);
+            ProbeReads.linearizable(node, Assessment.Probes::isReady, respond);
         } else if (selected.contains(Check.SERIALIZABLE_READ)) {
             ProbeReads.serializable(node, respond);
         } else {
@@ -125,7 +125,7 @@ final class ProbeEndpoint implements HttpRouter.Handler {
     private @Nullable String failureOf(Check check, @Nullable String readError) {
         return switch (check) {
             case DATA_CORRUPTION -> isCorrupt() ? "alarm activated: CORRUPT" : node.divergence();
-            case SERIALIZABLE_READ -> node.health().current().liveness() == Assessment.Verdict.PASS ? null : readError;
+            case SERIALIZABLE_READ -> node.health().current().probes().liveness() == Assessment.Verdict.PASS ? null : readError;
             case LINEARIZABLE_READ ->
                 readError == null && !servesClients.getAsBoolean() ? "the member is starting or stopping" : readError;
             case NON_LEARNER -> node.isLearner() ? "not supported for learner" : null;

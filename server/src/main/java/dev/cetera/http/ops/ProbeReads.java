@@ -5,6 +5,7 @@ import dev.cetera.node.Assessment;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The reads behind etcd's HTTP probes. In etcd they wait for the disk. Here a read may be served from memory while
@@ -15,19 +16,18 @@ final class ProbeReads {
     /// Reports null if the member is alive, and otherwise the error.
     static void serializable(Node node, Consumer<@Nullable String> onResult) {
         node.health()
-                .probe(
-                        Assessment::liveness,
+                .probeLiveness(
                         isAlive -> onResult.accept(isAlive ? null : describe(node, Refusal.TIMED_OUT)));
     }
 
-    /// Reports null if the member is ready and completes a linearizable read, and otherwise the error.
-    static void linearizable(Node node, Consumer<@Nullable String> onResult) {
+    /// Reports null if the member passes `check` and completes a linearizable read, and otherwise the error.
+    static void linearizable(Node node, Predicate<Assessment.Probes> check, Consumer<@Nullable String> onResult) {
         var read = new Callback<Long>() {
             @Override
             public void onSuccess(Long revision) {
                 // The read may have waited for seconds.
-                boolean isReady = node.health().current().readiness() != Assessment.Verdict.FAIL;
-                onResult.accept(isReady ? null : describe(node, Refusal.TIMED_OUT));
+                boolean passes = check.test(node.health().current().probes());
+                onResult.accept(passes ? null : describe(node, Refusal.TIMED_OUT));
             }
 
             @Override
@@ -35,8 +35,8 @@ final class ProbeReads {
                 onResult.accept(describe(node, error));
             }
         };
-        node.health().probe(Assessment::readiness, isReady -> {
-            if (isReady) {
+        node.health().probe(check, passes -> {
+            if (passes) {
                 node.linearize(read);
             } else {
                 read.onError(Refusal.TIMED_OUT);

@@ -22,8 +22,10 @@ final class DiskMonitor {
 
     private record Write(long sequence, boolean needsSync, long startNanos) {}
 
+    /// Syncs that exceed the election timeout, so that this member's votes would come too late.
+    final OverdueSyncs overdueSyncs;
+
     private final ArrayDeque<Write> pending = new ArrayDeque<>();
-    private final OverdueSyncs overdueSyncs;
     private long delayedUntilNanos;
     private long stalledTicks;
     private long promptTicks = Integer.MAX_VALUE;
@@ -77,11 +79,6 @@ final class DiskMonitor {
         return stalledTicks;
     }
 
-    /// Returns whether syncs keep exceeding the election timeout, so that this member's votes would come too late.
-    boolean isTooSlow() {
-        return overdueSyncs.isLasting();
-    }
-
     /// Returns the ticks since a write was last slow.
     long promptTicks() {
         return promptTicks;
@@ -89,6 +86,6 @@ final class DiskMonitor {
 
     /// Returns whether the disk has been slow for long enough to notify the operator.
     boolean isSlow() {
-        return isSlow;
+        return isSlow || overdueSyncs.isLasting();
     }
 }

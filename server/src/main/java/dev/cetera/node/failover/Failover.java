@@ -5,7 +5,6 @@ import dev.cetera.config.FeatureGate;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.FailoverMetrics;
-import dev.cetera.node.Assessment.Verdict;
 import dev.cetera.node.Availability;
 import dev.cetera.node.Availability.State;
 import dev.cetera.node.MemberHealth;
@@ -108,7 +107,7 @@ public final class Failover {
     /// etcd leader, whose probes would otherwise pass while it commits nothing.
     public Message filter(Message message) {
         if (message instanceof Message.Heartbeat heartbeat
-                && monitor.durability() == Verdict.FAIL
+                && monitor.isStalled()
                 // With the gate off, the leader may be Cetera, whose reads go on when all disks are full.
                 && (isEnabled || !monitor.backend.isDiskFull())
                 && !transport.supportsFailover(heartbeat.from())) {
@@ -204,7 +203,7 @@ public final class Failover {
             return;
         }
         var report = monitor.report(
-                raft, isFitToLead.getAsBoolean(), health.current().readiness() != Verdict.FAIL);
+                raft, isFitToLead.getAsBoolean(), health.current().probes().isReady());
         if (++ticksSinceReport < thresholds.report() && report.equals(lastReport)) {
             return;
         }

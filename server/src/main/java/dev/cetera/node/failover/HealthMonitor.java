@@ -3,9 +3,9 @@ package dev.cetera.node.failover;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Assessment;
-import dev.cetera.node.Assessment.Verdict;
 import dev.cetera.node.Availability;
 import dev.cetera.node.Availability.State;
+import dev.cetera.node.failover.HealthRules.Reliability;
 import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.Raft;
@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 /// - Until a hung backend blocks writes, its member is part of the quorum. It is not ready, and does not count towards
 ///   the failure tolerance.
 /// - A member is *unreliable* when a disk is too slow for an election or a write, or stays full. It is part of the
-///   quorum, but does not count towards the failure tolerance. [Redundancy] decides whether it is ready.
+///   quorum, but does not count towards the failure tolerance. [HealthRules] decides which probes it passes.
 /// - A link that delivers parts of a message is up. Heartbeats and reports wait behind a large message.
 ///
 /// Confined to the "raft" loop, except [#onLeaderCommit].
@@ -40,7 +40,6 @@ final class HealthMonitor {
     private final Thresholds thresholds;
     private final RaftTransport transport;
     private final TimeSource time;
-    private final Redundancy redundancy;
     private final StallCounter uncommitted = new StallCounter();
     private State state = State.SERVING;
 
@@ -71,7 +70,6 @@ final class HealthMonitor {
         this.transport = environment.transport();
         this.time = environment.time();
         this.links = new PeerLinks(self, thresholds);
-        this.redundancy = new Redundancy(self, links);
         this.wal = new DiskMonitor(time.nanos(), thresholds);
         this.backend = new BackendMonitor(backendState, thresholds);
         this.successors = new Successors(links, transport, thresholds);
@@ -171,48 +169,47 @@ final class HealthMonitor {
     // Whether members count towards the quorum
 
     /// A member with a hung backend acknowledges entries until its memory for them is full.
-    Verdict durability() {
-        return verdict(
-                Math.max(wal.stalledTicks(), backend.blocksWrites() ? backend.stalledTicks() : 0), thresholds.hung());
+    private long entryWaitTicks() {
+        return Math.max(wal.stalledTicks(), backend.blocksWrites() ? backend.stalledTicks() : 0);
+    }
+
+    boolean isStalled() {
+        return entryWaitTicks() >= thresholds.hung();
     }
 
     private boolean hasStalledDisk() {
         return Math.max(wal.stalledTicks(), backend.stalledTicks()) >= thresholds.hung();
     }
 
-    private Verdict verdict(long stalledTicks, int failureTicks) {
-        if (stalledTicks < thresholds.election()) {
-            return Verdict.PASS;
-        }
-        return stalledTicks < failureTicks ? Verdict.PENDING : Verdict.FAIL;
-    }
-
     /// Returns what this member has itself observed: its own disks and, as the leader, missing acknowledgments.
     private List<Long> observedStalls() {
         var peers = links.peers().stream().filter(id -> links.unacknowledgedTicks(id) >= thresholds.hung());
-        return Stream.concat(peers, durability() == Verdict.FAIL ? Stream.of(self) : Stream.empty())
+        return Stream.concat(peers, isStalled() ? Stream.of(self) : Stream.empty())
                 .toList();
     }
 
     private List<Long> stalledMembers() {
         var stalled = new TreeSet<>(observedStalls());
-        links.reports().forEach(report -> stalled.addAll(report.stalled()));
+        links.reports().values().forEach(report -> stalled.addAll(report.stalled()));
         return List.copyOf(stalled);
     }
 
-    private boolean isUnreliable() {
-        return wal.isTooSlow() || backend.isTooSlow() || backend.staysFull();
+    private Reliability reliability() {
+        if (wal.overdueSyncs.isSaturated() || backend.staysFull()) {
+            return Reliability.OVERLOADED;
+        }
+        return wal.overdueSyncs.isLasting() || backend.isTooSlow() ? Reliability.UNRELIABLE : Reliability.RELIABLE;
     }
 
     private List<Long> unreliableMembers() {
         return Stream.concat(
                         links.peers().stream().filter(links::acknowledgesLate),
-                        isUnreliable() ? Stream.of(self) : Stream.empty())
+                        reliability() != Reliability.RELIABLE ? Stream.of(self) : Stream.empty())
                 .toList();
     }
 
     boolean hasSlowDisk() {
-        return wal.isSlow() || wal.isTooSlow() || backend.isTooSlow() || (hasStalledDisk() && !backend.isDiskFull());
+        return wal.isSlow() || backend.isTooSlow() || (hasStalledDisk() && !backend.isDiskFull());
     }
 
     // Results
@@ -229,18 +226,19 @@ final class HealthMonitor {
         if (hasSlowDisk()) {
             faults.add("on a slow or hung disk");
         }
-        if (durability() == Verdict.FAIL || backend.staysFull()) {
+        if (isStalled() || backend.staysFull()) {
             faults.add(backend.isDiskFull() ? "out of disk space" : "unable to make entries durable");
         } else if (isCommitBlocked) {
             faults.add("without a quorum that can commit writes");
         }
         cutLinks.forEach(peer -> faults.add("without a link to member " + MemberId.text(peer)));
+        long leader = raft.status().leader();
+        var cluster = new HealthRules.Cluster(self, leader, !isCutOff && !isCommitBlocked,
+                raft.confState().voters().stream().filter(id -> id != leader).toList(),
+                links.reports(), cutLinks, cutLinks.stream().anyMatch(links::wasLeaderCut));
+        var disks = new HealthRules.Disks(backend.commitTicks(), backend.stalledTicks(), entryWaitTicks(), reliability());
         return new Assessment(
-                verdict(backend.commitTicks(), thresholds.dead()),
-                isCutOff || isCommitBlocked ? Verdict.FAIL : verdict(backend.stalledTicks(), thresholds.hung()),
-                durability(),
-                (isUnreliable() && redundancy.isWithdrawnForDisk(raft))
-                        || (!cutLinks.isEmpty() && redundancy.isWithdrawnForLinks(raft)),
+                HealthRules.judge(disks, cluster, thresholds),
                 hasStalledDisk(),
                 List.copyOf(faults),
                 cutLinks,
@@ -258,12 +256,14 @@ final class HealthMonitor {
         // A new leader renews no lease until it has applied the earlier entries.
         boolean canLead = isServing && hasPromptDisks && applyLagTicks <= 1 && isFitToLead;
         boolean isBlocked = raft.status().role() == Role.LEADER && isCommitBlocked(raft, stalledMembers());
+        long readyPeers = links.reports().values().stream().filter(HealthReport::isReady).count();
         return new HealthReport(
                 isServing,
                 canLead,
                 isBlocked,
                 isServing && isReady,
-                isUnreliable(),
+                reliability() != Reliability.RELIABLE,
+                isReady && readyPeers + 1 >= links.peers().size(),
                 links.heard(),
                 links.connected(),
                 observedStalls(),

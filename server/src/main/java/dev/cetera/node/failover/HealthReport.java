@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// @param isCommitBlocked whether it is a leader that can commit nothing
 /// @param isReady whether it assesses itself as ready; always false from older builds
 /// @param isUnreliable whether one of its disks is too slow or stays full
+/// @param hasOneUnreadyAtMost whether it is ready, and all its peers but one report that they are
 /// @param heard the peers from which it receives messages
 /// @param connected those of them that also receive its own
 /// @param stalled the members that it has itself observed to make no entries durable
@@ -26,6 +27,7 @@ record HealthReport(
         boolean isCommitBlocked,
         boolean isReady,
         boolean isUnreliable,
+        boolean hasOneUnreadyAtMost,
         List<Long> heard,
         List<Long> connected,
         List<Long> stalled,
@@ -38,6 +40,7 @@ record HealthReport(
     private static final int COMMIT_BLOCKED = 4;
     private static final int READY = 8;
     private static final int UNRELIABLE = 16;
+    private static final int ONE_UNREADY_AT_MOST = 32;
 
     /// Returns whether the sender of this report is connected to all other `members`.
     boolean reaches(long sender, List<Long> members) {
@@ -50,7 +53,8 @@ record HealthReport(
                 | (canLead ? CAN_LEAD : 0)
                 | (isCommitBlocked ? COMMIT_BLOCKED : 0)
                 | (isReady ? READY : 0)
-                | (isUnreliable ? UNRELIABLE : 0)));
+                | (isUnreliable ? UNRELIABLE : 0)
+                | (hasOneUnreadyAtMost ? ONE_UNREADY_AT_MOST : 0)));
         for (var ids : List.of(heard, connected, stalled)) {
             out.put((byte) ids.size());
             ids.forEach(out::putLong);
@@ -69,6 +73,7 @@ record HealthReport(
                     (flags & COMMIT_BLOCKED) != 0,
                     (flags & READY) != 0,
                     (flags & UNRELIABLE) != 0,
+                    (flags & ONE_UNREADY_AT_MOST) != 0,
                     readIds(in),
                     readIds(in),
                     in.hasRemaining() ? readIds(in) : List.of(),

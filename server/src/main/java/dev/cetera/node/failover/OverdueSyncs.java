@@ -8,6 +8,9 @@ final class OverdueSyncs {
     private long syncTicks;
     private long idleTicks;
 
+    /// The ticks of the syncs that have followed each other without a pause, each in over a third of a request timeout.
+    private long saturatedTicks;
+
     /// The consecutive overdue syncs, possibly including the pending one.
     private long count;
 
@@ -31,6 +34,8 @@ final class OverdueSyncs {
             count = 0;
             elapsedTicks = 0;
         }
+        // A follower that has dropped entries is idle until the next heartbeat.
+        saturatedTicks = idleTicks > 2 || (hasCompleted && 3 * syncTicks <= thresholds.hung()) ? 0 : saturatedTicks + 1;
         if (hasCompleted || !isPending) {
             syncTicks = 0;
         }
@@ -46,5 +51,10 @@ final class OverdueSyncs {
     /// Returns whether all syncs have been overdue for the request timeout.
     boolean isLasting() {
         return count >= 2 && totalTicks >= thresholds.hung();
+    }
+
+    /// Returns whether a read of etcd would time out at this WAL: behind a backlog, it waits for three syncs or more.
+    boolean isSaturated() {
+        return isLasting() && saturatedTicks >= thresholds.hung();
     }
 }

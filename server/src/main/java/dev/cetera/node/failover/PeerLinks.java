@@ -33,6 +33,9 @@ final class PeerLinks {
         /// When the link was last not cut.
         long intact;
 
+        /// When one of its ends was last the leader.
+        long led = NEVER;
+
         /// Whether the peer's process seems to be gone.
         boolean isDown;
 
@@ -139,6 +142,7 @@ final class PeerLinks {
             link.unacknowledged.tick(lacksEntries, match);
             link.acknowledgments.tick(lacksEntries, match != link.match);
             link.match = match;
+            link.led = isLeader || id == raft.status().leader() ? now : link.led;
             if (isConnected(id) || !anyReport(report -> report.connected().contains(id))) {
                 link.intact = now;
             }
@@ -199,6 +203,12 @@ final class PeerLinks {
         return cutTicks > (wasConnected ? thresholds.cutDelay() : thresholds.settle());
     }
 
+    /// Returns whether one end of the link has been the leader since messages last passed.
+    boolean wasLeaderCut(long peer) {
+        var link = links.get(peer);
+        return link != null && link.led > link.acknowledged;
+    }
+
     /// Returns the latest report of a peer, or null if it has sent none within the timeout.
     @Nullable
     HealthReport report(long peer) {
@@ -210,12 +220,14 @@ final class PeerLinks {
         return now - link.reported < timeoutTicks ? link.report : null;
     }
 
-    Stream<HealthReport> reports() {
-        return links.values().stream().flatMap(link -> Stream.ofNullable(freshReport(link)));
+    Map<Long, HealthReport> reports() {
+        var reports = new TreeMap<Long, HealthReport>();
+        links.forEach((id, link) -> reports.compute(id, (_, _) -> freshReport(link)));
+        return reports;
     }
 
     boolean anyReport(Predicate<HealthReport> test) {
-        return reports().anyMatch(test);
+        return links.values().stream().flatMap(link -> Stream.ofNullable(freshReport(link))).anyMatch(test);
     }
 
     /// Returns the peers from which this member receives messages.

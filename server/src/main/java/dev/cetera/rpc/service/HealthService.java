@@ -78,7 +78,7 @@ final class HealthService {
         boolean wasReady = isReady;
         isReady = node.hasLeader()
                 && node.divergence() == null
-                && node.health().current().readiness() != Assessment.Verdict.FAIL;
+                && node.health().current().probes().isReady();
         if (isReady != wasReady) {
             publish(READINESS::equals);
         }

@@ -71,8 +71,8 @@ final class KvService {
             read(node, request, callback);
             return;
         }
-        node.health().awaitReady(isReady -> {
-            if (isReady) {
+        node.health().awaitHealthy(isHealthy -> {
+            if (isHealthy) {
                 read(node, request, callback);
             } else {
                 callback.onError(Refusal.TIMED_OUT);

@@ -62,20 +62,20 @@ class HealthTest {
         var hung = followers.getFirst();
         var results = new ArrayList<Boolean>();
         hangWal(hung, 1500);
-        hung.state().health().probe(Assessment::readiness, results::add);
-        hung.state().health().awaitReady(results::add);
+        hung.state().health().probe(Assessment.Probes::isReady, results::add);
+        hung.state().health().awaitHealthy(results::add);
         assertThat(results).isEmpty();
 
         cluster.advanceTime(7100);
         assertThat(results).containsExactly(false, false);
-        assertThat(of(hung).liveness()).isEqualTo(Verdict.PASS);
+        assertThat(of(hung).probes().liveness()).isEqualTo(Verdict.PASS);
         assertThat(hung.node().report().getStalled()).isTrue();
         assertThat(of(leader).stalledMembers()).containsExactly(hung.id());
-        assertThat(of(leader).readiness()).isEqualTo(Verdict.PASS);
+        assertThat(of(leader).probes()).isEqualTo(Assessment.HEALTHY.probes());
 
         hung.stalledStages.clear();
         cluster.advanceTime(500);
-        assertThat(of(hung).readiness()).isEqualTo(Verdict.PASS);
+        assertThat(of(hung).probes()).isEqualTo(Assessment.HEALTHY.probes());
         assertThat(cluster.members.values())
                 .allMatch(member -> of(member).stalledMembers().isEmpty());
     }
@@ -92,7 +92,7 @@ class HealthTest {
                 leader.put("key", "value");
                 cluster.advanceTime(100);
             }
-            leader.state().health().probe(Assessment::readiness, results::add);
+            leader.state().health().probe(Assessment.Probes::isReady, results::add);
             members.get(i % 3).engine().runBatch(Stage.WAL);
             assertThat(members).allMatch(member -> of(member).stalledMembers().isEmpty());
         }
@@ -121,8 +121,8 @@ class HealthTest {
         cluster.advanceTime(1500);
 
         assertThat(leader.isLeader()).isTrue();
-        assertThat(of(leader).readiness()).isEqualTo(Verdict.FAIL);
-        assertThat(of(followers.get(3)).readiness()).isEqualTo(Verdict.FAIL);
+        assertThat(of(leader).probes().isHealthy()).isFalse();
+        assertThat(of(followers.get(3)).probes().isHealthy()).isFalse();
     }
 
     @ParameterizedTest
@@ -184,7 +184,7 @@ class HealthTest {
         for (int i = 0; i < 100; i++) {
             leader.engine().receiver().receiving(slow.id());
             cluster.advanceTime(100);
-            assertThat(of(slow).readiness()).isEqualTo(Verdict.PASS);
+            assertThat(of(slow).probes()).isEqualTo(Assessment.HEALTHY.probes());
         }
         assertThat(cluster.leader()).isSameAs(leader);
         assertThat(of(leader).faults()).isEmpty();

@@ -19,7 +19,8 @@ public final class FaultStates {
 
     private FaultStates() {}
 
-    /// Returns every state of three voters with at most `maxFaults` faults, and those in which all disks are equal.
+    /// Returns every state of three voters with at most `maxFaults` faults, and those in which the disks of both
+    /// followers, or of all members, are equal.
     public static List<FaultState> ofThreeVoters(int maxFaults) {
         var combinations = new ArrayList<List<Fault>>(List.of(List.of()));
         for (var component : components(3)) {
@@ -31,10 +32,12 @@ public final class FaultStates {
             }
         }
         for (var condition : DISK_FAULTS) {
-            combinations.add(Stream.of(0, 1, 2)
+            for (var members : List.of(List.of(1, 2), List.of(0, 1, 2))) {
+                combinations.add(members.stream()
                     .<Fault>flatMap(member ->
                             Stream.of(new FaultState.Wal(member, condition), new FaultState.Backend(member, condition)))
                     .toList());
+            }
         }
         var states = new ArrayList<FaultState>();
         for (var faults : combinations) {

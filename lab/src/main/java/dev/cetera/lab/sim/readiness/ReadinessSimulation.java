@@ -28,6 +28,11 @@ import java.util.function.Function;
 /// - If a voter has completed all its recent writes, at least one voter is ready.
 /// - With faults that etcd's probes accept and that do no harm, all are ready, and the tolerance is the full one.
 ///
+/// It also checks `/health`, on which supervisors restart, against [EtcdHealth]:
+///
+/// - Stopping all voters that fail it ends no writes that etcd would have kept.
+/// - It passes wherever etcd's does. With a single fault that etcd's reports, it fails at some voter.
+///
 /// Each kill gets a run of its own. Confined to one thread.
 public final class ReadinessSimulation {
     private static final long SETTLE_TIME = 20 * EventQueue.SECOND;
@@ -37,8 +42,6 @@ public final class ReadinessSimulation {
     private static final long PROBE_TIMEOUT = 15 * EventQueue.SECOND;
 
     private static final Metrics METRICS = new Metrics(Metrics.Detail.BASIC);
-    private static final Request READYZ =
-            new Request("GET", "/readyz", "", EmptyHttpHeaders.INSTANCE, ByteString.EMPTY);
     private static final PutRequest PUT = PutRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("key"))
             .setValue(ByteString.copyFrom(new byte[1000]))
@@ -60,7 +63,9 @@ public final class ReadinessSimulation {
     /// @return whether the members promised that any one can stop, and that was tested
     /// @throws AssertionError if a rule is violated
     public static boolean check(FaultState state) throws Exception {
-        for (int victim = 0; victim < state.voters(); victim++) {
+        // Of three voters, one that fails `/health` leaves no promise, so the first run is the supervised one.
+        int supervisedRuns = state.voters() > 3 ? 1 : 0;
+        for (int victim = 0; victim < state.voters() + supervisedRuns; victim++) {
             try (var cluster = new FaultyCluster(state)) {
                 if (!new ReadinessSimulation(state, cluster).run(victim)) {
                     return false;
@@ -79,7 +84,7 @@ public final class ReadinessSimulation {
         cluster.runFor(SETTLE_TIME / 2);
         recentWrites.clear();
         cluster.runFor(SETTLE_TIME / 2);
-        var ready = passing(cluster.voters(), PROBE_TIMEOUT, ReadinessSimulation::probe);
+        var ready = passing(cluster.voters(), PROBE_TIMEOUT, node -> probe(node, "/readyz"));
         int tolerance = highestTolerance();
         var observed = "the voters " + ready + " are ready, and the tolerance is " + tolerance;
         boolean areAllReady = ready.size() == state.voters();
@@ -89,8 +94,10 @@ public final class ReadinessSimulation {
         if (ready.isEmpty() && commitsSteadily()) {
             throw cluster.violation("the cluster commits, but no voter is ready");
         }
-        if ((!areAllReady && tolerance == 0) || state.hasUnobservableDisk()) {
-            return false;
+        boolean isPromised = (areAllReady || tolerance > 0) && !state.hasUnobservableDisk();
+        if (!isPromised || victim == state.voters()) {
+            supervise();
+            return isPromised;
         }
         var stopped = cluster.voters().get(victim);
         stopped.kill();
@@ -100,6 +107,24 @@ public final class ReadinessSimulation {
             throw cluster.violation(observed + ", but without " + stopped + " writes complete only at " + writing);
         }
         return true;
+    }
+
+    private void supervise() throws Exception {
+        var voters = cluster.voters();
+        var healthy = passing(voters, PROBE_TIMEOUT, node -> probe(node, "/health"));
+        var etcd = new EtcdHealth(state);
+        if (etcd.reportsSingleFault() && healthy.equals(voters)) {
+            throw cluster.violation("all voters pass /health, and those of etcd would not");
+        }
+        if (etcd.keepsWrites() && !healthy.equals(voters) && commitsSteadily()) {
+            voters.stream().filter(host -> host.isUp() && !healthy.contains(host)).forEach(Host::kill);
+            if (passing(healthy, REQUEST_TIMEOUT, ReadinessSimulation::put).isEmpty()) {
+                throw cluster.violation("only " + healthy + " pass /health, and a restart of the others stops writes");
+            }
+        }
+        if (!etcd.healthyVoters().stream().map(voters::get).allMatch(healthy::contains)) {
+            throw cluster.violation("only " + healthy + " pass /health, fewer than of etcd");
+        }
     }
 
     private boolean commitsSteadily() throws Exception {
@@ -156,10 +181,11 @@ public final class ReadinessSimulation {
         return node.thenCompose(request);
     }
 
-    private static CompletableFuture<Boolean> probe(Node node) {
+    private static CompletableFuture<Boolean> probe(Node node, String path) {
+        var request = new Request("GET", path, "", EmptyHttpHeaders.INSTANCE, ByteString.EMPTY);
         var passes = new CompletableFuture<Boolean>();
         OpsRoutes.forMetricsPort(node, METRICS, () -> true)
-                .serve(READYZ, response -> passes.complete(response.status() == 200));
+                .serve(request, response -> passes.complete(response.status() == 200));
         return passes;
     }
 
