@@ -41,6 +41,9 @@ public final class ReadinessSimulation {
     /// The timeout of kubeadm's probes.
     private static final long PROBE_TIMEOUT = 15 * EventQueue.SECOND;
 
+    /// The failures in a row after which Kubernetes restarts a container by default.
+    private static final int FAILURE_THRESHOLD = 3;
+
     private static final Metrics METRICS = new Metrics(Metrics.Detail.BASIC);
     private static final PutRequest PUT = PutRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("key"))
@@ -111,12 +114,16 @@ public final class ReadinessSimulation {
 
     private void supervise() throws Exception {
         var voters = cluster.voters();
-        var healthy = passing(voters, PROBE_TIMEOUT, node -> probe(node, "/health"));
+        var healthy = new ArrayList<>(passing(voters, PROBE_TIMEOUT, node -> probe(node, "/health")));
         var etcd = new EtcdHealth(state);
         if (etcd.reportsSingleFault() && healthy.equals(voters)) {
             throw cluster.violation("all voters pass /health, and those of etcd would not");
         }
-        if (etcd.keepsWrites() && !healthy.equals(voters) && commitsSteadily()) {
+        for (int failures = 1; failures < FAILURE_THRESHOLD && etcd.keepsWrites(); failures++) {
+            var failing = voters.stream().filter(host -> !healthy.contains(host)).toList();
+            healthy.addAll(passing(failing, PROBE_TIMEOUT, node -> probe(node, "/health")));
+        }
+        if (etcd.keepsWrites() && healthy.size() < voters.size() && commitsSteadily()) {
             voters.stream().filter(host -> host.isUp() && !healthy.contains(host)).forEach(Host::kill);
             if (passing(healthy, REQUEST_TIMEOUT, ReadinessSimulation::put).isEmpty()) {
                 throw cluster.violation("only " + healthy + " pass /health, and a restart of the others stops writes");
