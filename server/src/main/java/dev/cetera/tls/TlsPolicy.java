@@ -20,8 +20,7 @@ public final class TlsPolicy {
         this.suites = suites;
     }
 
-    /// Creates a policy from the flags. A non-empty suite list disables any TLS version for which it names no
-    /// suite, except that TLS 1.3 stays enabled if `maxVersion` names it.
+    /// Creates a policy from the flags. As in Go, a list without a suite of TLS 1.3 does not restrict that version.
     ///
     /// @param suites Go or IANA suite names; empty for all secure suites
     /// @param minVersion `TLS1.2`, `TLS1.3` or empty
@@ -30,8 +29,7 @@ public final class TlsPolicy {
     public static TlsPolicy of(List<String> suites, String minVersion, String maxVersion) throws TlsException {
         GoCiphers.check(suites);
         boolean allows12 = !isTls13(minVersion);
-        boolean maxIsTls13 = isTls13(maxVersion);
-        boolean allows13 = maxIsTls13 || maxVersion.isEmpty();
+        boolean allows13 = isTls13(maxVersion) || maxVersion.isEmpty();
         if (!allows12 && !allows13) {
             throw new TlsException("min version (" + minVersion + ") is greater than max version (" + maxVersion + ")");
         }
@@ -40,16 +38,15 @@ public final class TlsPolicy {
         }
         boolean hasTls13Suite = suites.stream().anyMatch(GoCiphers.TLS_13::contains);
         boolean uses12 = allows12 && (suites.isEmpty() || !GoCiphers.TLS_13.containsAll(suites));
-        boolean uses13 = allows13 && (suites.isEmpty() || hasTls13Suite || maxIsTls13);
-        if (!uses12 && !uses13) {
+        if (!uses12 && !allows13) {
             throw new TlsException("--cipher-suites names only suites of TLS1.3, which --tls-max-version excludes");
         }
         var enabledSuites = new ArrayList<>(suites);
-        if (uses13 && !hasTls13Suite && !suites.isEmpty()) {
+        if (allows13 && !hasTls13Suite && !suites.isEmpty()) {
             enabledSuites.addAll(0, GoCiphers.TLS_13);
         }
         return new TlsPolicy(
-                uses12 && uses13 ? DEFAULT.protocols : List.of(uses13 ? TLS_13 : TLS_12), List.copyOf(enabledSuites));
+                uses12 && allows13 ? DEFAULT.protocols : List.of(allows13 ? TLS_13 : TLS_12), List.copyOf(enabledSuites));
     }
 
     private static boolean isTls13(String version) throws TlsException {

@@ -134,7 +134,7 @@ final class TlsSettingsTest {
             value = {
                 "--tls-max-version=TLS1.2 | TLSv1.2 | TLS_ECDHE",
                 "--tls-min-version=TLS1.3 | TLSv1.3 | TLS_AES",
-                "--cipher-suites=TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256 | TLSv1.2 | CHACHA20",
+                "--cipher-suites=TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256 | TLSv1.3 | TLS_AES",
                 "--cipher-suites=TLS_CHACHA20_POLY1305_SHA256,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 | TLSv1.3 | CHACHA20",
                 "--cipher-suites=TLS_AES_256_GCM_SHA384 | TLSv1.3 | AES_256",
                 "--cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 --tls-max-version=TLS1.3 | TLSv1.3 | TLS_AES"

@@ -564,7 +564,7 @@ class HandshakeTest {
     void cipherSuitesAreConfiguredByGoNames() throws IOException {
         var suites = List.of("TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305");
         var session = handshake(
-                ServerTls.open(tlsConfig(server), TlsPolicy.of(suites, "", ""), ServerTls.Rules.NONE),
+                ServerTls.open(tlsConfig(server), TlsPolicy.of(suites, "", "TLS1.2"), ServerTls.Rules.NONE),
                 clientTls(client));
 
         assertThat(session.getProtocol()).isEqualTo("TLSv1.2");
@@ -574,7 +574,7 @@ class HandshakeTest {
                 .hasMessageStartingWith("unexpected TLS cipher suite \"foo\", expected one of: TLS_");
         assertThatThrownBy(() -> ServerTls.open(
                         tlsConfig(server),
-                        TlsPolicy.of(List.of("TLS_RSA_WITH_RC4_128_SHA"), "", ""),
+                        TlsPolicy.of(List.of("TLS_RSA_WITH_RC4_128_SHA"), "", "TLS1.2"),
                         ServerTls.Rules.NONE))
                 .hasMessageContaining("is offered by this Java runtime");
     }
