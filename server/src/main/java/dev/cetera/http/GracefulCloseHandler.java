@@ -16,6 +16,7 @@ public final class GracefulCloseHandler extends ChannelDuplexHandler {
     private static final Object CLOSE_AFTER_RESPONSE = new Object();
 
     private int inFlight;
+    private boolean isHttp10;
     private boolean closing;
     private boolean closesAfterResponse;
 
@@ -53,8 +54,9 @@ public final class GracefulCloseHandler extends ChannelDuplexHandler {
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
-        if (message instanceof HttpRequest) {
+        if (message instanceof HttpRequest request) {
             inFlight++;
+            isHttp10 = !request.protocolVersion().isKeepAliveDefault();
         }
         ctx.fireChannelRead(message);
     }
@@ -67,6 +69,8 @@ public final class GracefulCloseHandler extends ChannelDuplexHandler {
         boolean isLastResponse = closing && inFlight == 1 && !ResponseParts.isInterim(message);
         if (isLastResponse && message instanceof HttpResponse head) {
             head.headers().set("Connection", "close");
+        } else if (isHttp10 && message instanceof HttpResponse head && !head.headers().contains("Connection")) {
+            head.headers().set("Connection", "keep-alive"); // otherwise the client waits for the close
         }
         boolean endsResponse = ResponseParts.isEnd(message);
         if (endsResponse && inFlight > 0) {

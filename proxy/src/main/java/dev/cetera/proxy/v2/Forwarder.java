@@ -282,7 +282,7 @@ final class Forwarder {
                 HttpUtil.setTransferEncodingChunked(response, chunked);
                 current.keepAlive &= chunked;
             }
-            HttpUtil.setKeepAlive(response.headers(), current.head.protocolVersion(), current.keepAlive);
+            HttpUtil.setKeepAlive(response, current.keepAlive);
             var _ = client.write(response);
         }
 

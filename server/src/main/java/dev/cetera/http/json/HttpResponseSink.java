@@ -36,9 +36,9 @@ public final class HttpResponseSink implements ResponseSink {
             .withZone(ZoneOffset.UTC);
 
     private final ChannelHandlerContext ctx;
-    private final boolean keepAlive;
     private final boolean chunked;
     private final boolean isHead;
+    private boolean keepAlive;
     private boolean started;
     private boolean ended;
     private boolean requestReceived;
@@ -47,7 +47,7 @@ public final class HttpResponseSink implements ResponseSink {
         this.ctx = ctx;
         this.isHead = request.method().equals(HttpMethod.HEAD);
         this.chunked = request.protocolVersion().equals(HttpVersion.HTTP_1_1);
-        this.keepAlive = chunked && HttpUtil.isKeepAlive(request);
+        this.keepAlive = HttpUtil.isKeepAlive(request);
     }
 
     /// Sends `100 Continue` to a client that waits for it before sending the body.
@@ -93,6 +93,7 @@ public final class HttpResponseSink implements ResponseSink {
     public void begin(int status, Map<String, String> headers) {
         var response = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status));
         setHeaders(response, headers);
+        keepAlive &= chunked; // otherwise only the close ends the body
         setConnectionHeader(response);
         if (chunked) {
             response.headers().set("Transfer-Encoding", "chunked");
