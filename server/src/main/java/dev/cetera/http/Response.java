@@ -3,8 +3,12 @@ package dev.cetera.http;
 import com.google.protobuf.ByteString;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.zip.GZIPOutputStream;
 
 /// The response of an HTTP endpoint. Immutable.
 ///
@@ -13,6 +17,7 @@ public record Response(int status, String contentType, ByteString body, Map<Stri
     static final String TEXT = "text/plain; charset=utf-8";
     public static final String JSON = "application/json";
     public static final String PROTOBUF = "application/protobuf";
+    private static final Pattern GZIP = Pattern.compile("(^|[, ])gzip(?! *; *q=[0.]+ *(,|$))");
 
     public Response {
         headers = Map.copyOf(headers);
@@ -51,6 +56,21 @@ public record Response(int status, String contentType, ByteString body, Map<Stri
         boolean isGet = method.equals("GET");
         var type = isGet || method.equals("HEAD") ? "text/html; charset=utf-8" : "";
         return of(temporary ? 307 : 301, type, isGet ? body : "").withHeader("Location", location);
+    }
+
+    /// Returns this response, compressed if the request accepts gzip.
+    public Response compressedFor(Request request) {
+        if (!GZIP.matcher(request.headers().get("Accept-Encoding", "")).find()) {
+            return this;
+        }
+        var compressed = ByteString.newOutput();
+        try (var gzip = new GZIPOutputStream(compressed)) {
+            body.writeTo(gzip);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return new Response(status, contentType, compressed.toByteString(), headers)
+                .withHeader("Content-Encoding", "gzip");
     }
 
     public Response withHeader(String name, String value) {

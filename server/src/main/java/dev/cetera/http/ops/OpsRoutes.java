@@ -51,7 +51,8 @@ public final class OpsRoutes {
 
     /// Serves metrics in the text format of Prometheus.
     public static HttpRouter.Handler prometheus(Registry registry) {
-        return (_, reply) ->
-                reply.accept(Response.of(200, "text/plain; version=0.0.4; charset=utf-8", registry.scrape()));
+        return (request, reply) ->
+                reply.accept(Response.of(200, "text/plain; version=0.0.4; charset=utf-8", registry.scrape())
+                        .compressedFor(request));
     }
 }
