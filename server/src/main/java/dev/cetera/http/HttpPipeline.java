@@ -5,7 +5,6 @@ import dev.cetera.logs.Log;
 import dev.cetera.net.ConnectionDeadline;
 import dev.cetera.net.ConnectionLimit;
 import dev.cetera.net.Connections;
-import dev.cetera.net.TlsState;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelFutureListener;
@@ -252,11 +251,9 @@ public final class HttpPipeline {
             halfCloseDeadline.stop();
         }
 
-        /// Allows half-closure while a routed request is in flight. TLS connections never allow it.
+        /// Allows half-closure while a routed request is in flight.
         private void updateHalfClosure(ChannelHandlerContext ctx) {
-            if (!TlsState.isEnabled(ctx.channel())) {
-                var _ = ctx.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, busy);
-            }
+            var _ = ctx.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, busy);
         }
 
         @Override
