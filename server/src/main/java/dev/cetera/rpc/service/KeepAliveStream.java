@@ -60,9 +60,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         }
         if (Redirection.isRetried(metadata)) {
             node.availability().addListener(stream.availabilityListener);
-        } else if (Redirection.requiresLeader(metadata)
-                && !node.hasLeader()
-                && node.availability().isRedirecting()) {
+        } else if (Redirection.requiresLeader(metadata) && !node.hasLeader()) {
             // At once, as in etcd: jetcd has time for only a few attempts at its endpoints before a lease expires.
             stream.endWithoutLeader();
         }

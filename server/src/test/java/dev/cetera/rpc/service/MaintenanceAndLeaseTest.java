@@ -26,7 +26,6 @@ import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
 import dev.cetera.api.etcdserverpb.SnapshotRequest;
 import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.listener.TestServer;
-import dev.cetera.node.Availability;
 import dev.cetera.node.Callback;
 import dev.cetera.rpc.FakeCall;
 import dev.cetera.rpc.MetadataKeys;
@@ -184,11 +183,10 @@ final class MaintenanceAndLeaseTest {
     }
 
     @Test
-    void aKeepAliveStreamThatNeedsALeaderIsRefusedAtOnceByACutOffMember() throws Exception {
+    void aKeepAliveStreamThatNeedsALeaderIsRefusedAtOnceWithoutOne() throws Exception {
         var headers = new Metadata();
         headers.put(MetadataKeys.HAS_LEADER, "true");
         server.node.hasLeader = false;
-        server.node.availability().set(Availability.State.NO_QUORUM);
         try {
             var call = new FakeCall<LeaseKeepAliveResponse>();
             var _ = new KeepAliveStream(server.node, 1000, RequestInterceptor.NONE).startCall(call, headers);
@@ -196,7 +194,6 @@ final class MaintenanceAndLeaseTest {
             assertThat(call.awaitStatusCode()).isEqualTo(Status.Code.UNAVAILABLE);
         } finally {
             server.node.hasLeader = true;
-            server.node.availability().set(Availability.State.SERVING);
         }
     }
 
