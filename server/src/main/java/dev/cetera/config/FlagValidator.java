@@ -228,11 +228,12 @@ final class FlagValidator {
                 throw new FatalConfigException("error parsing CompactionRetention: " + e.getMessage());
             }
         }
-        if (value < 0) {
+        // With a negative period, etcd compacts in a busy loop. With a negative count, it never compacts.
+        if (value < 0 && !mode.equals(REVISION)) {
             throw new FatalConfigException(
                     "--auto-compaction-retention=" + text + " is negative, expected 0 (keep all) or more");
         }
-        if (value == 0) {
+        if (value <= 0) {
             return Retention.ALL;
         }
         return mode.equals(REVISION) ? new Retention.Revisions(value) : new Retention.Period(value);
