@@ -1,13 +1,16 @@
 package dev.cetera.launcher;
 
+import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandleProxies;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.IntConsumer;
 
 /// Handles the signals that stop the server. The log message and the exit status depend on which signal arrived, and
@@ -56,6 +59,18 @@ final class Signals {
         }
     }
 
+    @SuppressWarnings("restricted") // the arguments match the C signature, and SIG_DFL is the null pointer
+    private static void stopIgnoring(int signal) {
+        var linker = Linker.nativeLinker();
+        var setAction = linker.downcallHandle(
+                linker.defaultLookup().findOrThrow("signal"), FunctionDescriptor.ofVoid(JAVA_INT, ADDRESS));
+        try {
+            setAction.invokeExact(signal, MemorySegment.NULL);
+        } catch (Throwable e) {
+            throw new IllegalStateException("cannot reset the action of signal " + signal, e);
+        }
+    }
+
     /// Calls the listener on a JVM thread with the number of each SIGINT or SIGTERM.
     static void installHandler(IntConsumer listener) {
         try {
@@ -69,7 +84,13 @@ final class Signals {
                 var handler = MethodHandles.dropArguments(
                         MethodHandles.insertArguments(accept, 0, (int) entry.getValue()), 0, signalType);
                 var signal = signalType.getConstructor(String.class).newInstance(entry.getKey());
-                handle.invoke(null, signal, MethodHandleProxies.asInterfaceInstance(handlerType, handler));
+                var proxy = MethodHandleProxies.asInterfaceInstance(handlerType, handler);
+                var previous = handle.invoke(null, signal, proxy);
+                // The JVM leaves an ignored signal alone, unlike Go. A script's background job ignores SIGINT.
+                if (Objects.equals(previous, handlerType.getField("SIG_IGN").get(null))) {
+                    stopIgnoring(entry.getValue());
+                    handle.invoke(null, signal, proxy);
+                }
             }
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("this JVM cannot handle signals", e);
