@@ -14,9 +14,10 @@ import dev.cetera.ctl.snapshot.RestoreDirectories;
 import dev.cetera.disk.Disk;
 import dev.cetera.version.Feature;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.function.UnaryOperator;
 
 /// The member of a new cluster that `snapshot restore` and `backup restore` create, as their common flags describe it.
 /// Confined to the thread that runs the command.
@@ -79,6 +80,22 @@ record RestoreDestination(Session session, Path dataDirectory, Path walDirectory
                         "couldn't find local name " + quote(name) + " in the initial cluster configuration"));
     }
 
+    /// Replaces the host name of a peer URL with its address, if it has one. As in etcd, `localhost` stays.
+    private static String resolve(String url) {
+        var host = PeerUrls.host(url);
+        if (url.startsWith("unix") || host.isEmpty() || host.equals("localhost")) {
+            return url;
+        }
+        try {
+            var address = InetAddress.getByName(host).getHostAddress();
+            return url.substring(0, url.indexOf("//") + 2)
+                    + (address.contains(":") ? "[" + address + "]" : address)
+                    + url.substring(url.lastIndexOf(':'));
+        } catch (UnknownHostException e) {
+            return url;
+        }
+    }
+
     private static InitialCluster.Resolved bootstrap(Session session, String tokenSuffix) throws CommandException {
         var flags = session.flags();
         var name = flags.text("name");
@@ -87,7 +104,8 @@ record RestoreDestination(Session session, Path dataDirectory, Path walDirectory
             cluster.check(name);
             var advertised = PeerUrls.parse(
                     Arrays.asList(flags.text("initial-advertise-peer-urls").split(",", -1)));
-            cluster.checkAdvertised(name, advertised, UnaryOperator.identity());
+            boolean isIdentical = cluster.urls(name).containsAll(advertised);
+            cluster.checkAdvertised(name, advertised, url -> isIdentical ? url : resolve(url));
             return cluster.bootstrap(flags.text("initial-cluster-token") + tokenSuffix);
         } catch (BadClusterException e) {
             // The prefix applies only to member startup.
