@@ -1,6 +1,7 @@
 package dev.cetera.x509;
 
 import java.io.ByteArrayInputStream;
+import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -9,7 +10,9 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
+import java.security.spec.RSAPrivateKeySpec;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -40,6 +43,7 @@ public record Pem(String type, byte[] der) {
     private static final int INTEGER = 0x02;
     private static final int OCTET_STRING = 0x04;
     private static final int CURVE_TAG = 0xa0;
+    private static final int MULTI_PRIME_RSA_FIELDS = 10;
 
     /// Returns all blocks in order. Text between blocks is ignored, and a damaged block is skipped, as in Go.
     public static List<Pem> blocks(byte[] file) {
@@ -73,6 +77,15 @@ public record Pem(String type, byte[] der) {
         List<Der> fields;
         try {
             fields = Der.parse(der).children();
+            var rsa = fields.size() > 2 && Arrays.equals(encodeElement(SEQUENCE, fields.get(1).content), RSA_ALGORITHM_ID)
+                    ? Der.parse(fields.get(2).content).children()
+                    : fields;
+            if (rsa.size() == MULTI_PRIME_RSA_FIELDS) {
+                // The JDK parses two primes only, but can sign with the modulus and the private exponent.
+                var modulus = new BigInteger(1, rsa.get(1).content);
+                var exponent = new BigInteger(1, rsa.get(3).content);
+                return KeyFactory.getInstance("RSA").generatePrivate(new RSAPrivateKeySpec(modulus, exponent));
+            }
         } catch (VerificationException e) {
             throw new GeneralSecurityException("malformed private key", e);
         }
