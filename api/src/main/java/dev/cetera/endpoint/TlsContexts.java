@@ -44,15 +44,16 @@ public final class TlsContexts {
     /// @throws IllegalArgumentException if the files cannot be loaded
     public static SSLContext context(
             @Nullable Path caFile, @Nullable Path certFile, @Nullable Path keyFile, Checks checks) {
-        return context(caFile, certFile, keyFile, checks, "");
+        return context(caFile, List.of(), certFile, keyFile, checks, "");
     }
 
     /// Returns a reloading context with a fixed server name, for HTTP clients that cannot choose the name to
     /// verify.
     ///
+    /// @param extraCas the CAs to trust beside those of `caFile` or the JVM
     /// @param serverName the name that servers' certificates must have; empty for each server's host
     public static SSLContext context(
-            @Nullable Path caFile, @Nullable Path certFile, @Nullable Path keyFile, Checks checks, String serverName) {
+            @Nullable Path caFile, List<X509Certificate> extraCas, @Nullable Path certFile, @Nullable Path keyFile, Checks checks, String serverName) {
         try {
             var context = SSLContext.getInstance("TLS");
             KeyManager[] keys = certFile == null || keyFile == null
@@ -64,7 +65,7 @@ public final class TlsContexts {
                     };
             var files = caFile == null ? List.<Path>of() : List.of(caFile);
             var trust = new ServerTrustManager(
-                    checks == Checks.NONE ? null : reloading(files, () -> loadVerifier(caFile)), serverName);
+                    checks == Checks.NONE ? null : reloading(files, () -> loadVerifier(caFile, extraCas)), serverName);
             context.init(keys, new TrustManager[] {trust}, null);
             return context;
         } catch (GeneralSecurityException e) {
@@ -109,11 +110,11 @@ public final class TlsContexts {
     }
 
     /// Returns a verifier for the CAs in a file, or for the JVM's if `caFile` is null.
-    private static CertificateVerifier loadVerifier(@Nullable Path caFile)
+    private static CertificateVerifier loadVerifier(@Nullable Path caFile, List<X509Certificate> extraCas)
             throws IOException, GeneralSecurityException {
-        return caFile == null
-                ? CertificateVerifier.ofJdkTrustStore()
-                : new CertificateVerifier(readCertificates(caFile));
+        var cas = new ArrayList<>(extraCas);
+        cas.addAll(caFile == null ? CertificateVerifier.ofJdkTrustStore().roots() : readCertificates(caFile));
+        return new CertificateVerifier(cas);
     }
 
     private static List<X509Certificate> readCertificates(Path file) throws IOException, CertificateException {

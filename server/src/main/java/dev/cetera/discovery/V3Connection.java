@@ -9,6 +9,7 @@ import dev.cetera.discovery.Registry.UnavailableException;
 import dev.cetera.endpoint.EndpointAddress;
 import dev.cetera.endpoint.Ipv6Zones;
 import dev.cetera.endpoint.TlsContexts;
+import dev.cetera.golang.GoCaBundles;
 import dev.cetera.net.EventLoops;
 import dev.cetera.rpc.MetadataKeys;
 import io.grpc.Channel;
@@ -111,7 +112,7 @@ final class V3Connection implements AutoCloseable {
         if (!hasTlsFlags && !address.secure()) {
             return null;
         }
-        var context = TlsContexts.context(
+        var context = GoCaBundles.context(
                 caFile,
                 certificate,
                 path(settings.get(MemberSetting.DISCOVERY_KEY)),

@@ -1,5 +1,6 @@
 package dev.cetera.tls;
 
+import dev.cetera.golang.GoCaBundles;
 import dev.cetera.x509.CertificateVerifier;
 import dev.cetera.x509.Pem;
 import java.net.Socket;
@@ -36,7 +37,7 @@ final class CaTrustManager extends X509ExtendedTrustManager {
         if (!files.isEmpty()) {
             return ofCertificates(read(files), allowedNames);
         }
-        var systemRoots = SystemRoots.of(System.getenv());
+        var systemRoots = GoCaBundles.certificates(System.getenv());
         try {
             var verifier = systemRoots.isEmpty()
                     ? CertificateVerifier.ofJdkTrustStore()

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cetera.config.Config;
 import dev.cetera.config.Config.PeerAddress;
 import dev.cetera.endpoint.TlsContexts;
+import dev.cetera.golang.GoCaBundles;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import dev.cetera.tls.TestCa.SignedCertificate;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -557,7 +558,7 @@ class HandshakeTest {
         var damaged = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
         Files.writeString(bundle, damaged + Files.readString(ca.file()));
 
-        assertThat(SystemRoots.of(Map.of("SSL_CERT_FILE", bundle.toString()))).containsExactly(ca.certificate());
+        assertThat(GoCaBundles.certificates(Map.of("SSL_CERT_FILE", bundle.toString()))).containsExactly(ca.certificate());
     }
 
     @Test

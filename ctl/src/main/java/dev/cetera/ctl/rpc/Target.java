@@ -58,7 +58,7 @@ public record Target(
             var checks = verification == CertVerification.ALL ? TlsContexts.Checks.ALL : TlsContexts.Checks.NONE;
             return clusterCa != null
                     ? ClusterCaTls.context(clusterCa, Port.CLIENT, checks)
-                    : TlsContexts.context(caFile == null ? systemCaBundle() : caFile, certificate, key, checks);
+                    : GoCaBundles.context(caFile, certificate, key, checks, "");
         }
     }
 

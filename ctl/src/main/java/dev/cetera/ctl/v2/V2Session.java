@@ -10,6 +10,7 @@ import dev.cetera.ctl.session.PasswordPrompt;
 import dev.cetera.ctl.session.Terminal;
 import dev.cetera.endpoint.SrvRecord;
 import dev.cetera.endpoint.TlsContexts;
+import dev.cetera.golang.GoCaBundles;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.golang.RawText;
 import java.io.IOException;
@@ -224,7 +225,7 @@ final class V2Session implements AutoCloseable {
         // SRV records can be forged, so the members must prove that they belong to the domain.
         var serverName = isDiscoveryInsecure() ? "" : setting("discovery-srv");
         try {
-            return TlsContexts.context(path("ca-file"), certificate, key, TlsContexts.Checks.ALL, serverName);
+            return GoCaBundles.context(path("ca-file"), certificate, key, TlsContexts.Checks.ALL, serverName);
         } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }

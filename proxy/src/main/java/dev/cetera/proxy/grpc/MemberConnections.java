@@ -14,6 +14,7 @@ import dev.cetera.config.ProxySetting;
 import dev.cetera.config.Settings;
 import dev.cetera.endpoint.EndpointAddress;
 import dev.cetera.endpoint.TlsContexts;
+import dev.cetera.golang.GoCaBundles;
 import dev.cetera.golang.GoJson;
 import dev.cetera.heap.HeapPlan;
 import dev.cetera.heap.HeapPlan.Budget;
@@ -69,10 +70,8 @@ final class MemberConnections implements AutoCloseable {
         long maxReceiveBytes = flags.get(ProxySetting.MAX_RECV_BYTES) == 0
                 ? Integer.MAX_VALUE
                 : flags.get(ProxySetting.MAX_RECV_BYTES);
-        var tls = tls(flags);
-        encrypted = tls != null
-                || endpoints.stream()
-                        .allMatch(endpoint -> EndpointAddress.parse(endpoint).secure());
+        var tls = tls(flags, endpoints);
+        encrypted = tls != null;
         spool = Spool.create(maxReceiveBytes, heapPool);
         client = new RawClient(
                 new TransportConfig(
@@ -115,18 +114,19 @@ final class MemberConnections implements AutoCloseable {
         }
     }
 
-    private static @Nullable SSLContext tls(Settings flags) {
+    private static @Nullable SSLContext tls(Settings flags, List<String> endpoints) {
         var caFile = path(flags.get(ProxySetting.CACERT));
         var certificate = path(flags.get(ProxySetting.CERT));
         boolean skipVerify = flags.get(ProxySetting.INSECURE_SKIP_TLS_VERIFY);
-        if (caFile == null && certificate == null && !skipVerify) {
+        boolean allSecure = endpoints.stream().map(EndpointAddress::parse).allMatch(EndpointAddress::secure);
+        if (caFile == null && certificate == null && !skipVerify && !allSecure) {
             return null;
         }
         if (certificate != null) {
             requireNoCommonName(certificate.toString());
         }
         var checks = skipVerify ? TlsContexts.Checks.NONE : TlsContexts.Checks.ALL;
-        return TlsContexts.context(caFile, certificate, path(flags.get(ProxySetting.KEY)), checks);
+        return GoCaBundles.context(caFile, certificate, path(flags.get(ProxySetting.KEY)), checks, "");
     }
 
     private static @Nullable Path path(String text) {
