@@ -63,7 +63,8 @@ public final class ServerTls {
     /// Loads the TLS files.
     public static ServerTls open(Config.Tls tlsConfig, TlsPolicy policy, Rules rules) throws TlsException {
         var files = SslContexts.files(tlsConfig);
-        return new ServerTls(PemFiles.reloading(files, () -> read(tlsConfig, policy, rules))::now, rules);
+        var revocations = RevocationList.open(tlsConfig.revoked());
+        return new ServerTls(PemFiles.reloading(files, () -> read(tlsConfig, policy, rules, revocations))::now, rules);
     }
 
     /// Returns a variant that uses `override`'s certificate requirements for new connections while `condition` holds.
@@ -83,11 +84,11 @@ public final class ServerTls {
         return chain.isEmpty() ? () -> {} : observer.apply(chain.getFirst());
     }
 
-    private static Material read(Config.Tls tlsConfig, TlsPolicy policy, Rules rules) throws TlsException {
+    private static Material read(Config.Tls tlsConfig, TlsPolicy policy, Rules rules, RevocationList revocations) throws TlsException {
         var certifiedKey = CertifiedKey.read(tlsConfig.certificate(), tlsConfig.key());
         var caTrustManager = CaTrustManager.of(SslContexts.caFiles(tlsConfig), rules.names());
         var auth = SslContexts.requiresClientCertificate(tlsConfig) ? ClientAuth.REQUIRE : ClientAuth.NONE;
-        return material(certifiedKey, caTrustManager, SslContexts.revocations(tlsConfig), auth, policy);
+        return material(certifiedKey, caTrustManager, revocations, auth, policy);
     }
 
     /// Returns material that requires a certificate from every client.

@@ -44,17 +44,13 @@ final class SslContexts {
                 .toList();
     }
 
-    /// Returns all files that the settings refer to.
+    /// Returns the CA, certificate and key files.
     static List<String> files(Config.Tls tlsConfig) {
         var files = new ArrayList<>(caFiles(tlsConfig));
-        Stream.of(tlsConfig.certificate(), tlsConfig.key(), tlsConfig.revoked())
+        Stream.of(tlsConfig.certificate(), tlsConfig.key())
                 .filter(file -> !file.isEmpty())
                 .forEach(files::add);
         return files;
-    }
-
-    static RevocationList revocations(Config.Tls tlsConfig) throws TlsException {
-        return tlsConfig.revoked().isEmpty() ? RevocationList.NONE : RevocationList.read(tlsConfig.revoked());
     }
 
     static SslContext server(
