@@ -1,6 +1,7 @@
 package dev.cetera.tls;
 
 import dev.cetera.golang.GoCaBundles;
+import dev.cetera.logs.Log;
 import dev.cetera.x509.CertificateVerifier;
 import dev.cetera.x509.Pem;
 import java.net.Socket;
@@ -33,9 +34,12 @@ final class CaTrustManager extends X509ExtendedTrustManager {
     }
 
     /// Trusts the CAs in these files, or the system's if there is no file.
-    static CaTrustManager of(List<String> files, AllowedNames allowedNames) throws TlsException {
+    ///
+    /// @param isFirst whether this is the first load, at which a file may be empty, as in etcd. Later, an empty file is
+    ///     probably being rewritten.
+    static CaTrustManager of(List<String> files, AllowedNames allowedNames, boolean isFirst) throws TlsException {
         if (!files.isEmpty()) {
-            return ofCertificates(read(files), allowedNames);
+            return ofCertificates(read(files, isFirst), allowedNames);
         }
         var systemRoots = GoCaBundles.certificates(System.getenv());
         try {
@@ -53,12 +57,15 @@ final class CaTrustManager extends X509ExtendedTrustManager {
         return new CaTrustManager(verifier, verifier.roots(), allowedNames);
     }
 
-    private static List<X509Certificate> read(List<String> files) throws TlsException {
+    private static List<X509Certificate> read(List<String> files, boolean isFirst) throws TlsException {
         var cas = new ArrayList<X509Certificate>();
         for (var file : files) {
             var certificates = PemFiles.certificates(file, Pem.blocks(PemFiles.read(file)));
             if (certificates.isEmpty()) {
-                throw new TlsException("no certificates in " + file);
+                if (!isFirst) {
+                    throw new TlsException("no certificates in " + file);
+                }
+                Log.of("pkg/transport").warning("no certificates in " + file + ", so it adds no trusted CA");
             }
             cas.addAll(certificates);
         }

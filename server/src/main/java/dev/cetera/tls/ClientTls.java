@@ -9,6 +9,7 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import java.security.cert.CertificateException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -68,18 +69,19 @@ public final class ClientTls {
     private synchronized Material currentMaterial() throws TlsException {
         var supplier = material;
         if (supplier == null) {
+            var isFirst = new AtomicBoolean(true);
             supplier =
-                    PemFiles.reloading(SslContexts.files(tlsConfig), () -> read(tlsConfig, policy, allowedNames))::now;
+                    PemFiles.reloading(SslContexts.files(tlsConfig), () -> read(tlsConfig, policy, allowedNames, isFirst.getAndSet(false)))::now;
             material = supplier;
         }
         return supplier.get();
     }
 
-    private static Material read(Config.Tls tlsConfig, TlsPolicy policy, AllowedNames allowedNames)
+    private static Material read(Config.Tls tlsConfig, TlsPolicy policy, AllowedNames allowedNames, boolean isFirst)
             throws TlsException {
         var caTrustManager = tlsConfig.auto()
                 ? CaTrustManager.trustAll()
-                : CaTrustManager.of(SslContexts.caFiles(tlsConfig), allowedNames);
+                : CaTrustManager.of(SslContexts.caFiles(tlsConfig), allowedNames, isFirst);
         var certifiedKey = tlsConfig.isEmpty() ? null : CertifiedKey.read(tlsConfig.certificate(), tlsConfig.key());
         return material(certifiedKey, caTrustManager, policy);
     }

@@ -14,6 +14,7 @@ import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -64,7 +65,8 @@ public final class ServerTls {
     public static ServerTls open(Config.Tls tlsConfig, TlsPolicy policy, Rules rules) throws TlsException {
         var files = SslContexts.files(tlsConfig);
         var revocations = RevocationList.open(tlsConfig.revoked());
-        return new ServerTls(PemFiles.reloading(files, () -> read(tlsConfig, policy, rules, revocations))::now, rules);
+        var isFirst = new AtomicBoolean(true);
+        return new ServerTls(PemFiles.reloading(files, () -> read(tlsConfig, policy, rules, revocations, isFirst.getAndSet(false)))::now, rules);
     }
 
     /// Returns a variant that uses `override`'s certificate requirements for new connections while `condition` holds.
@@ -84,9 +86,9 @@ public final class ServerTls {
         return chain.isEmpty() ? () -> {} : observer.apply(chain.getFirst());
     }
 
-    private static Material read(Config.Tls tlsConfig, TlsPolicy policy, Rules rules, RevocationList revocations) throws TlsException {
+    private static Material read(Config.Tls tlsConfig, TlsPolicy policy, Rules rules, RevocationList revocations, boolean isFirst) throws TlsException {
         var certifiedKey = CertifiedKey.read(tlsConfig.certificate(), tlsConfig.key());
-        var caTrustManager = CaTrustManager.of(SslContexts.caFiles(tlsConfig), rules.names());
+        var caTrustManager = CaTrustManager.of(SslContexts.caFiles(tlsConfig), rules.names(), isFirst);
         var auth = SslContexts.requiresClientCertificate(tlsConfig) ? ClientAuth.REQUIRE : ClientAuth.NONE;
         return material(certifiedKey, caTrustManager, revocations, auth, policy);
     }
