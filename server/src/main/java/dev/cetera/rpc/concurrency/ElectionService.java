@@ -20,11 +20,13 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
-/// Implements `v3electionpb.Election`. Immutable.
+/// Implements `v3electionpb.Election`. Thread-safe.
 final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private static final String NOT_LEADER = "election: not leader";
     private static final String NO_LEADER = "election: no leader";
     private static final String NO_LEADER_KEY = "\"leader\" field must be provided";
+
+    private final ReportedWrites reportedWrites = new ReportedWrites();
 
     @Override
     public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> observer) {
@@ -42,7 +44,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
                                     ExistingValuePolicy.REPLACE,
                                     NOT_LEADER);
                             pendingCall.start(new QueueWaiter(
-                                    client,
+                                    client, reportedWrites,
                                     acquireRequest,
                                     new Callbacks<>(
                                             acquired -> pendingCall.respond(campaignResponse(acquireRequest, acquired)),

@@ -11,9 +11,11 @@ import dev.cetera.rpc.concurrency.QueueWaiter.AcquireRequest;
 import dev.cetera.rpc.concurrency.QueueWaiter.ExistingValuePolicy;
 import io.grpc.stub.StreamObserver;
 
-/// Implements `v3lockpb.Lock`. Immutable.
+/// Implements `v3lockpb.Lock`. Thread-safe.
 final class LockService extends LockGrpc.LockImplBase {
     private static final String SESSION_EXPIRED = "mutex: session is expired";
+
+    private final ReportedWrites reportedWrites = new ReportedWrites();
 
     @Override
     public void lock(LockRequest request, StreamObserver<LockResponse> observer) {
@@ -31,7 +33,7 @@ final class LockService extends LockGrpc.LockImplBase {
                                     ExistingValuePolicy.KEEP,
                                     SESSION_EXPIRED);
                             pendingCall.start(new QueueWaiter(
-                                    client,
+                                    client, reportedWrites,
                                     acquireRequest,
                                     new Callbacks<>(
                                             acquired -> pendingCall.respond(lockResponse(acquired)),

@@ -2,6 +2,7 @@ package dev.cetera.rpc.concurrency;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A client that gave up may retry with the same lease, on this member or another, and the same key then represents the
 /// new call. Each call therefore writes the key, deletes it only if it has not been written since, and succeeds only if
-/// it was the last writer.
+/// it was the last writer. An owner that repeats its call writes nothing, as in etcd, if the last writer is known to
+/// keep the key.
 ///
 /// Guarded by its own lock, because the client may cancel at any time. Its own steps run sequentially.
 final class QueueWaiter {
@@ -54,6 +56,7 @@ final class QueueWaiter {
     record Acquired(ByteString key, long revision, ResponseHeader writeHeader, ResponseHeader checkHeader) {}
 
     private final InProcessClient client;
+    private final ReportedWrites reportedWrites;
     private final AcquireRequest acquireRequest;
     private final Callbacks<Acquired> callbacks;
 
@@ -69,28 +72,76 @@ final class QueueWaiter {
     @GuardedBy("this")
     private boolean cancelled;
 
-    QueueWaiter(InProcessClient client, AcquireRequest acquireRequest, Callbacks<Acquired> callbacks) {
+    QueueWaiter(InProcessClient client, ReportedWrites reportedWrites, AcquireRequest acquireRequest, Callbacks<Acquired> callbacks) {
         this.client = client;
+        this.reportedWrites = reportedWrites;
         this.acquireRequest = acquireRequest;
         this.callbacks = callbacks;
     }
 
     void begin() {
+        client.txn(createKey().build(), new Callbacks<>(this::onCreateAttempted, callbacks.onError()));
+    }
+
+    /// Returns a transaction that creates or reads the key, and then reads the owner.
+    private TxnRequest.Builder createKey() {
         var key = acquireRequest.key();
         var owner = QueueKeys.op(QueueKeys.firstCreated(acquireRequest.name()));
-        var put = QueueKeys.put(key, acquireRequest.value(), acquireRequest.lease());
-        var request = TxnRequest.newBuilder()
+        return TxnRequest.newBuilder()
                 .addCompare(QueueKeys.createdAt(key, 0))
-                .addSuccess(put)
+                .addSuccess(QueueKeys.put(key, acquireRequest.value(), acquireRequest.lease()))
                 .addSuccess(owner)
                 .addFailure(QueueKeys.op(QueueKeys.key(key)))
-                .addFailure(owner)
-                .addFailure(
-                        acquireRequest.existingValuePolicy() == ExistingValuePolicy.REPLACE
-                                ? put
-                                : QueueKeys.touch(key))
-                .build();
-        client.txn(request, new Callbacks<>(this::onKeyWritten, callbacks.onError()));
+                .addFailure(owner);
+    }
+
+    private void onCreateAttempted(TxnResponse response) {
+        if (response.getSucceeded()) {
+            onKeyWritten(response);
+            return;
+        }
+        var existing = response.getResponses(0).getResponseRange().getKvs(0);
+        revision = existing.getCreateRevision();
+        var acquired = new Acquired(acquireRequest.key(), revision, response.getHeader(), response.getHeader());
+        boolean isRepeatedByOwner = isOwner(response.getResponses(1).getResponseRange())
+                && (keepsValue() || existing.getValue().equals(acquireRequest.value()));
+        if (isRepeatedByOwner && reportedWrites.contains(existing.getModRevision())) {
+            callbacks.onResponse().accept(acquired);
+        } else if (isRepeatedByOwner && existing.getVersion() > 1) {
+            succeedIfOwnerAt(existing.getModRevision(), acquired);
+        } else {
+            writeKey();
+        }
+    }
+
+    /// A call that has rewritten the owner's key never deletes it, on any member; see [#onKeyWritten].
+    private void succeedIfOwnerAt(long rewriteRevision, Acquired acquired) {
+        var request = QueueKeys.firstCreated(acquireRequest.name()).toBuilder().setRevision(rewriteRevision);
+        client.range(
+                request.build(),
+                new Callbacks<>(
+                        owner -> {
+                            if (isOwner(owner)) {
+                                callbacks.onResponse().accept(acquired);
+                            } else {
+                                writeKey();
+                            }
+                        },
+                        _ -> writeKey())); // the revision may be compacted
+    }
+
+    private void writeKey() {
+        var request = createKey();
+        request.addFailure(keepsValue() ? QueueKeys.touch(acquireRequest.key()) : request.getSuccess(0));
+        client.txn(request.build(), new Callbacks<>(this::onKeyWritten, callbacks.onError()));
+    }
+
+    private boolean keepsValue() {
+        return acquireRequest.existingValuePolicy() == ExistingValuePolicy.KEEP;
+    }
+
+    private boolean isOwner(RangeResponse owner) {
+        return owner.getKvsCount() == 0 || owner.getKvs(0).getCreateRevision() == revision;
     }
 
     /// Stops waiting, because the client has cancelled.
@@ -119,8 +170,7 @@ final class QueueWaiter {
         revision = response.getSucceeded()
                 ? writeHeader.getRevision()
                 : response.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
-        var owner = response.getResponses(1).getResponseRange();
-        boolean isOwner = owner.getKvsCount() == 0 || owner.getKvs(0).getCreateRevision() == revision;
+        boolean isOwner = isOwner(response.getResponses(1).getResponseRange());
         boolean mayBeHeldByOtherCall = isOwner && acquireRequest.ownsLease() && !response.getSucceeded();
         if (isCancelled() && !mayBeHeldByOtherCall) {
             deleteKey();
@@ -132,6 +182,7 @@ final class QueueWaiter {
     }
 
     private void succeed(ResponseHeader checkHeader) {
+        reportedWrites.add(writeHeader.getRevision());
         callbacks.onResponse().accept(new Acquired(acquireRequest.key(), revision, writeHeader, checkHeader));
     }
 

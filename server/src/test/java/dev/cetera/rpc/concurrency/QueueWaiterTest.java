@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.Compare.CompareTarget;
 import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.api.etcdserverpb.ResponseOp;
@@ -20,7 +21,10 @@ import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests the lock service against a KV service whose responses the test sends, so nothing blocks.
 final class QueueWaiterTest {
@@ -49,6 +53,13 @@ final class QueueWaiterTest {
                     @Override
                     public void txn(TxnRequest request, StreamObserver<TxnResponse> responseObserver) {
                         pendingTxns.add(new PendingTxn(request, responseObserver));
+                    }
+
+                    /// The key that was created at revision 5 is the owner from revision 9 on.
+                    @Override
+                    public void range(RangeRequest request, StreamObserver<RangeResponse> responseObserver) {
+                        responseObserver.onNext(createdAt(request.getRevision() < 9 ? 3 : 5).getResponseRange());
+                        responseObserver.onCompleted();
                     }
                 }.bindService())));
         locks.serve(new ListHandlerRegistry(ConcurrencyServices.definitions(store)));
@@ -80,9 +91,28 @@ final class QueueWaiterTest {
                 .build();
     }
 
+    /// Starts a call that finds its key waiting, and is about to rewrite it.
+    private Future<?> lockExistingKey() {
+        var lock = LockGrpc.newFutureStub(locks.channel()).lock(REQUEST);
+        pendingTxns.remove().respond(existingKeyResponse(5, 3));
+        return lock;
+    }
+
+    /// The last writer may still delete the key if it created the key, or rewrote it while it waited.
+    @ParameterizedTest
+    @CsvSource({"1, 5, true", "2, 8, true", "2, 9, false"})
+    void ownerRewritesItsKeyUnlessTheLastWriterKeepsIt(long version, long modRevision, boolean rewrites) {
+        var lock = LockGrpc.newFutureStub(locks.channel()).lock(REQUEST);
+        var key = rangeResponse(KeyValue.newBuilder().setCreateRevision(5).setModRevision(modRevision).setVersion(version));
+        pendingTxns.remove().respond(TxnResponse.newBuilder().addResponses(key).addResponses(key).build());
+
+        assertThat(lock.isDone()).isEqualTo(!rewrites);
+        assertThat(pendingTxns).hasSize(rewrites ? 1 : 0).allMatch(txn -> txn.request().getFailure(2).hasRequestPut());
+    }
+
     @Test
     void canceledCallKeepsALockHeldByAnotherCallWithItsLease() {
-        var lock = LockGrpc.newFutureStub(locks.channel()).lock(REQUEST);
+        var lock = lockExistingKey();
         var putTxn = pendingTxns.remove();
         lock.cancel(true);
         putTxn.respond(existingKeyResponse(5, 5));
@@ -91,7 +121,7 @@ final class QueueWaiterTest {
 
     @Test
     void canceledWaiterBehindTheOwnerDeletesItsKey() {
-        var lock = LockGrpc.newFutureStub(locks.channel()).lock(REQUEST);
+        var lock = lockExistingKey();
         var putTxn = pendingTxns.remove();
         lock.cancel(true);
         putTxn.respond(existingKeyResponse(5, 3));
@@ -100,7 +130,7 @@ final class QueueWaiterTest {
 
     @Test
     void failureIsReportedOnlyAfterTheKeyIsDeleted() {
-        var lock = LockGrpc.newFutureStub(locks.channel()).lock(REQUEST);
+        var lock = lockExistingKey();
         pendingTxns.remove().respond(existingKeyResponse(5, 3));
         pendingTxns
                 .remove()
@@ -115,7 +145,7 @@ final class QueueWaiterTest {
 
     @Test
     void canceledWaiterDeletesItsKeyOnlyIfUnmodified() {
-        var lock = LockGrpc.newFutureStub(locks.channel()).lock(REQUEST);
+        var lock = lockExistingKey();
         var putTxn = pendingTxns.remove();
         var put = putTxn.request().getFailure(2).getRequestPut();
         assertThat(put.getIgnoreValue() && put.getIgnoreLease()).isTrue();
@@ -130,7 +160,7 @@ final class QueueWaiterTest {
 
     @Test
     void keyLastWrittenByAnotherCallIsRewrittenBeforeLockReturns() {
-        var lock = LockGrpc.newFutureStub(locks.channel()).lock(REQUEST);
+        var lock = lockExistingKey();
         pendingTxns.remove().respond(existingKeyResponse(5, 3, 12));
         var noPredecessor = ResponseOp.newBuilder().setResponseRange(RangeResponse.getDefaultInstance());
         pendingTxns
