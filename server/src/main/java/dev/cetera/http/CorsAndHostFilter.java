@@ -29,9 +29,6 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
     private static final String WILDCARD = "*";
     private static final String ALLOWED_METHODS = "POST, GET, OPTIONS, PUT, DELETE";
     private static final String ALLOWED_HEADERS = "accept, content-type, authorization";
-    /// The path prefixes without CORS headers or preflight support: etcd 3.3 passes them directly to the gateway.
-    private static final List<String> NO_CORS_PREFIXES = List.of("/v3beta", "/v3alpha/");
-
     private static final List<String> GATEWAY_PREFIXES = List.of("/v3beta/", "/v3alpha/", "/v3/");
 
     private static final Response EMPTY = new Response(200, "", ByteString.EMPTY, Map.of());
@@ -83,9 +80,6 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
                 && !isOriginAllowed(origin, request.headers().get("Host", ""))) {
             respond(ctx, request, Response.error(403, "403 Forbidden: origin " + origin + " is not allowed by --cors"));
             return false;
-        }
-        if (startsWithOneOf(path, NO_CORS_PREFIXES)) {
-            return true;
         }
         allowedOrigin =
                 web.origins().contains(WILDCARD) ? WILDCARD : web.origins().contains(origin) ? origin : null;

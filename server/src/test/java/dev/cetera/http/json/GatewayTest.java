@@ -400,6 +400,6 @@ final class GatewayTest {
         assertThat(send("OPTIONS /v3/kv/put", "Origin: http://good.example\r\n", ""))
                 .startsWith("HTTP/1.1 200 OK\nAccess-Control-Allow-Headers: ");
         assertThat(send("OPTIONS /v3beta/kv/put", "Origin: http://good.example\r\n", ""))
-                .startsWith("HTTP/1.1 405 Method Not Allowed\nContent-Type: ");
+                .contains("Access-Control-Allow-Origin: http://good.example");
     }
 }
