@@ -342,6 +342,8 @@ public final class HttpPipeline {
                     busy = false;
                     updateHalfClosure(ctx); // only after the write, so that a half-close does not truncate the response
                     dispatchNext(ctx);
+                } else {
+                    var _ = ctx.close(); // as after close_notify in TLS 1.2, which ends both directions
                 }
             });
         }
