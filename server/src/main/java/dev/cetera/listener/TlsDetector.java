@@ -19,7 +19,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.NotSslRecordException;
 import java.util.List;
-import java.util.concurrent.Executor;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -95,22 +94,16 @@ final class TlsDetector extends ByteToMessageDecoder {
         deadline.stop();
         var pipeline = ctx.pipeline();
         if (in.getByte(in.readerIndex()) == HANDSHAKE_RECORD_TYPE) {
-            // Skip the handshake tasks of connections that closed while queued, so that they do not delay others.
-            Executor handshakeExecutor = task -> context.handshakeExecutor().execute(() -> {
-                if (ctx.channel().isOpen()) {
-                    task.run();
-                }
-            });
+            var tasks = new HandshakeTasks(ctx.channel(), context.handshakeExecutor());
             ConnectionLimit.markTls(ctx.channel());
             var handler = tls.newHandler(
-                    ctx.alloc(),
-                    protocols,
-                    handshakeExecutor,
-                    context.timeouts().firstBytesMillis());
+                    ctx.alloc(), protocols, tasks, context.timeouts().firstBytesMillis());
+            var _ = handler.handshakeFuture().addListener(_ -> tasks.onHandshakeEnded());
             var verifier =
                     new ClientCertVerifier(tls, context.endpoint(), ServerNames.requestedName(in), handlerFactory);
             pipeline.addAfter(ctx.name(), null, verifier);
             pipeline.addAfter(ctx.name(), null, handler);
+            pipeline.addAfter(ctx.name(), null, tasks);
             pipeline.remove(this); // forwards the buffered bytes
         } else if (plaintextPolicy == ListenerSecurity.Cleartext.SERVED) {
             pipeline.addAfter(ctx.name(), null, handlerFactory.handler(null));
