@@ -558,7 +558,21 @@ class HandshakeTest {
         var damaged = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
         Files.writeString(bundle, damaged + Files.readString(ca.file()));
 
-        assertThat(GoCaBundles.certificates(Map.of("SSL_CERT_FILE", bundle.toString()))).containsExactly(ca.certificate());
+        assertThat(GoCaBundles.certificates(Map.of("SSL_CERT_FILE", bundle.toString())))
+                .containsExactly(ca.certificate());
+    }
+
+    @Test
+    void emptyCaFileTrustsNoOneAtTheStartButIsIgnoredLater() throws IOException {
+        var file = Files.createFile(directory.resolve("late-ca.pem"));
+        var tls = ServerTls.open(server.tlsConfig(file), TlsPolicy.DEFAULT, ServerTls.Rules.NONE);
+        var dialerTls = clientTls(client);
+        assertThatThrownBy(() -> handshake(tls, dialerTls)).hasStackTraceContaining("unknown authority");
+
+        Files.write(file, Files.readAllBytes(ca.file()));
+        handshake(tls, dialerTls);
+        Files.writeString(file, "");
+        handshake(tls, dialerTls);
     }
 
     @Test
