@@ -53,7 +53,12 @@ public final class TlsContexts {
     /// @param extraCas the CAs to trust beside those of `caFile` or the JVM
     /// @param serverName the name that servers' certificates must have; empty for each server's host
     public static SSLContext context(
-            @Nullable Path caFile, List<X509Certificate> extraCas, @Nullable Path certFile, @Nullable Path keyFile, Checks checks, String serverName) {
+            @Nullable Path caFile,
+            List<X509Certificate> extraCas,
+            @Nullable Path certFile,
+            @Nullable Path keyFile,
+            Checks checks,
+            String serverName) {
         try {
             var context = SSLContext.getInstance("TLS");
             KeyManager[] keys = certFile == null || keyFile == null

@@ -77,9 +77,10 @@ public record Pem(String type, byte[] der) {
         List<Der> fields;
         try {
             fields = Der.parse(der).children();
-            var rsa = fields.size() > 2 && Arrays.equals(encodeElement(SEQUENCE, fields.get(1).content), RSA_ALGORITHM_ID)
-                    ? Der.parse(fields.get(2).content).children()
-                    : fields;
+            var rsa =
+                    fields.size() > 2 && Arrays.equals(encodeElement(SEQUENCE, fields.get(1).content), RSA_ALGORITHM_ID)
+                            ? Der.parse(fields.get(2).content).children()
+                            : fields;
             if (rsa.size() == MULTI_PRIME_RSA_FIELDS) {
                 // The JDK parses two primes only, but can sign with the modulus and the private exponent.
                 var modulus = new BigInteger(1, rsa.get(1).content);

@@ -50,7 +50,8 @@ public final class GoCaBundles {
                 .findFirst()
                 .ifPresent(bundle -> read(bundle, seenFiles, certificates));
         var directories = environment.getOrDefault("SSL_CERT_DIR", "");
-        if (directories.isEmpty() && environment.getOrDefault("SSL_CERT_FILE", "").isEmpty()) {
+        if (directories.isEmpty()
+                && environment.getOrDefault("SSL_CERT_FILE", "").isEmpty()) {
             directories = DIRECTORIES;
         }
         for (var directory : directories.split(":", -1)) {
@@ -88,7 +89,8 @@ public final class GoCaBundles {
     /// was given a trust store.
     public static SSLContext context(
             @Nullable Path caFile, @Nullable Path certFile, @Nullable Path keyFile, Checks checks, String serverName) {
-        boolean usesSystem = caFile == null && checks == Checks.ALL && System.getProperty("javax.net.ssl.trustStore") == null;
+        boolean usesSystem =
+                caFile == null && checks == Checks.ALL && System.getProperty("javax.net.ssl.trustStore") == null;
         return TlsContexts.context(
                 caFile, usesSystem ? certificates(System.getenv()) : List.of(), certFile, keyFile, checks, serverName);
     }

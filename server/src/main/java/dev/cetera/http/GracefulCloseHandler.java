@@ -69,7 +69,9 @@ public final class GracefulCloseHandler extends ChannelDuplexHandler {
         boolean isLastResponse = closing && inFlight == 1 && !ResponseParts.isInterim(message);
         if (isLastResponse && message instanceof HttpResponse head) {
             head.headers().set("Connection", "close");
-        } else if (isHttp10 && message instanceof HttpResponse head && !head.headers().contains("Connection")) {
+        } else if (isHttp10
+                && message instanceof HttpResponse head
+                && !head.headers().contains("Connection")) {
             head.headers().set("Connection", "keep-alive"); // otherwise the client waits for the close
         }
         boolean endsResponse = ResponseParts.isEnd(message);

@@ -35,8 +35,8 @@ final class CaTrustManager extends X509ExtendedTrustManager {
 
     /// Trusts the CAs in these files, or the system's if there is no file.
     ///
-    /// @param isFirst whether this is the first load, at which a file may be empty, as in etcd. Later, an empty file is
-    ///     probably being rewritten.
+    /// @param isFirst whether this is the first load, at which a file may be empty, as in etcd. Later, an empty
+    ///     file is probably being rewritten.
     static CaTrustManager of(List<String> files, AllowedNames allowedNames, boolean isFirst) throws TlsException {
         if (!files.isEmpty()) {
             return ofCertificates(read(files, isFirst), allowedNames);

@@ -70,8 +70,9 @@ public final class ClientTls {
         var supplier = material;
         if (supplier == null) {
             var isFirst = new AtomicBoolean(true);
-            supplier =
-                    PemFiles.reloading(SslContexts.files(tlsConfig), () -> read(tlsConfig, policy, allowedNames, isFirst.getAndSet(false)))::now;
+            supplier = PemFiles.reloading(
+                            SslContexts.files(tlsConfig),
+                            () -> read(tlsConfig, policy, allowedNames, isFirst.getAndSet(false)))::now;
             material = supplier;
         }
         return supplier.get();

@@ -17,8 +17,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// The serial numbers of revoked certificates. As in etcd, a serial number matches regardless of the issuer, and the
-/// list's signature and validity period are not checked, because the operator supplies the file. Until the file has
-/// been read once, every certificate is rejected. Thread-safe.
+/// list's signature and validity period are not checked, because the operator supplies the file. Until the file
+/// has been read once, every certificate is rejected. Thread-safe.
 final class RevocationList {
     static final RevocationList NONE = new RevocationList("");
 
@@ -37,7 +37,8 @@ final class RevocationList {
         try {
             var _ = list.serials();
         } catch (TlsException e) {
-            Log.of("pkg/transport").warning("rejecting all certificates until the CRL is readable (" + e.getMessage() + ")");
+            Log.of("pkg/transport")
+                    .warning("rejecting all certificates until the CRL is readable (" + e.getMessage() + ")");
         }
         return list;
     }

@@ -66,7 +66,10 @@ public final class ServerTls {
         var files = SslContexts.files(tlsConfig);
         var revocations = RevocationList.open(tlsConfig.revoked());
         var isFirst = new AtomicBoolean(true);
-        return new ServerTls(PemFiles.reloading(files, () -> read(tlsConfig, policy, rules, revocations, isFirst.getAndSet(false)))::now, rules);
+        return new ServerTls(
+                PemFiles.reloading(files, () -> read(tlsConfig, policy, rules, revocations, isFirst.getAndSet(false)))
+                        ::now,
+                rules);
     }
 
     /// Returns a variant that uses `override`'s certificate requirements for new connections while `condition` holds.
@@ -86,7 +89,9 @@ public final class ServerTls {
         return chain.isEmpty() ? () -> {} : observer.apply(chain.getFirst());
     }
 
-    private static Material read(Config.Tls tlsConfig, TlsPolicy policy, Rules rules, RevocationList revocations, boolean isFirst) throws TlsException {
+    private static Material read(
+            Config.Tls tlsConfig, TlsPolicy policy, Rules rules, RevocationList revocations, boolean isFirst)
+            throws TlsException {
         var certifiedKey = CertifiedKey.read(tlsConfig.certificate(), tlsConfig.key());
         var caTrustManager = CaTrustManager.of(SslContexts.caFiles(tlsConfig), rules.names(), isFirst);
         var auth = SslContexts.requiresClientCertificate(tlsConfig) ? ClientAuth.REQUIRE : ClientAuth.NONE;

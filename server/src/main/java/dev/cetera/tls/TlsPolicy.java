@@ -20,7 +20,8 @@ public final class TlsPolicy {
         this.suites = suites;
     }
 
-    /// Creates a policy from the flags. As in Go, a list without a suite of TLS 1.3 does not restrict that version.
+    /// Creates a policy from the flags. As in Go, a list without a suite of TLS 1.3 does not restrict
+    /// that version.
     ///
     /// @param suites Go or IANA suite names; empty for all secure suites
     /// @param minVersion `TLS1.2`, `TLS1.3` or empty
@@ -46,7 +47,8 @@ public final class TlsPolicy {
             enabledSuites.addAll(0, GoCiphers.TLS_13);
         }
         return new TlsPolicy(
-                uses12 && allows13 ? DEFAULT.protocols : List.of(allows13 ? TLS_13 : TLS_12), List.copyOf(enabledSuites));
+                uses12 && allows13 ? DEFAULT.protocols : List.of(allows13 ? TLS_13 : TLS_12),
+                List.copyOf(enabledSuites));
     }
 
     private static boolean isTls13(String version) throws TlsException {

@@ -44,7 +44,8 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
                                     ExistingValuePolicy.REPLACE,
                                     NOT_LEADER);
                             pendingCall.start(new QueueWaiter(
-                                    client, reportedWrites,
+                                    client,
+                                    reportedWrites,
                                     acquireRequest,
                                     new Callbacks<>(
                                             acquired -> pendingCall.respond(campaignResponse(acquireRequest, acquired)),

@@ -33,7 +33,8 @@ final class LockService extends LockGrpc.LockImplBase {
                                     ExistingValuePolicy.KEEP,
                                     SESSION_EXPIRED);
                             pendingCall.start(new QueueWaiter(
-                                    client, reportedWrites,
+                                    client,
+                                    reportedWrites,
                                     acquireRequest,
                                     new Callbacks<>(
                                             acquired -> pendingCall.respond(lockResponse(acquired)),

@@ -72,7 +72,11 @@ final class QueueWaiter {
     @GuardedBy("this")
     private boolean cancelled;
 
-    QueueWaiter(InProcessClient client, ReportedWrites reportedWrites, AcquireRequest acquireRequest, Callbacks<Acquired> callbacks) {
+    QueueWaiter(
+            InProcessClient client,
+            ReportedWrites reportedWrites,
+            AcquireRequest acquireRequest,
+            Callbacks<Acquired> callbacks) {
         this.client = client;
         this.reportedWrites = reportedWrites;
         this.acquireRequest = acquireRequest;

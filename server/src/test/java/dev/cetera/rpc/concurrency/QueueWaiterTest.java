@@ -58,7 +58,8 @@ final class QueueWaiterTest {
                     /// The key that was created at revision 5 is the owner from revision 9 on.
                     @Override
                     public void range(RangeRequest request, StreamObserver<RangeResponse> responseObserver) {
-                        responseObserver.onNext(createdAt(request.getRevision() < 9 ? 3 : 5).getResponseRange());
+                        responseObserver.onNext(
+                                createdAt(request.getRevision() < 9 ? 3 : 5).getResponseRange());
                         responseObserver.onCompleted();
                     }
                 }.bindService())));
@@ -103,11 +104,21 @@ final class QueueWaiterTest {
     @CsvSource({"1, 5, true", "2, 8, true", "2, 9, false"})
     void ownerRewritesItsKeyUnlessTheLastWriterKeepsIt(long version, long modRevision, boolean rewrites) {
         var lock = LockGrpc.newFutureStub(locks.channel()).lock(REQUEST);
-        var key = rangeResponse(KeyValue.newBuilder().setCreateRevision(5).setModRevision(modRevision).setVersion(version));
-        pendingTxns.remove().respond(TxnResponse.newBuilder().addResponses(key).addResponses(key).build());
+        var key = rangeResponse(KeyValue.newBuilder()
+                .setCreateRevision(5)
+                .setModRevision(modRevision)
+                .setVersion(version));
+        pendingTxns
+                .remove()
+                .respond(TxnResponse.newBuilder()
+                        .addResponses(key)
+                        .addResponses(key)
+                        .build());
 
         assertThat(lock.isDone()).isEqualTo(!rewrites);
-        assertThat(pendingTxns).hasSize(rewrites ? 1 : 0).allMatch(txn -> txn.request().getFailure(2).hasRequestPut());
+        assertThat(pendingTxns)
+                .hasSize(rewrites ? 1 : 0)
+                .allMatch(txn -> txn.request().getFailure(2).hasRequestPut());
     }
 
     @Test
