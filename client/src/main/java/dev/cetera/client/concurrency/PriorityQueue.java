@@ -1,5 +1,6 @@
 package dev.cetera.client.concurrency;
 
+import dev.cetera.api.Refusal;
 import dev.cetera.client.Client;
 import dev.cetera.client.Compare;
 import dev.cetera.client.GetOption;
@@ -7,6 +8,7 @@ import dev.cetera.client.GetOption.SortTarget;
 import dev.cetera.client.Key;
 import dev.cetera.client.KeyRange;
 import dev.cetera.client.Op;
+import dev.cetera.client.RefusedException;
 import dev.cetera.client.Txn;
 import dev.cetera.client.Value;
 import java.util.Optional;
@@ -41,11 +43,24 @@ public final class PriorityQueue {
                             + 1)
                     .orElse(0L);
             var key = priorityPrefix.plus("%016d".formatted(sequence));
-            if (client.kv()
-                    .commit(Txn.when(Compare.missing(key)).then(Op.put(key, value)))
-                    .succeeded()) {
+            if (insert(Op.put(key, value), priority)) {
                 return;
             }
+        }
+    }
+
+    /// Also puts the priority's marker, which is outside the queue's prefix, if the user may. Go's producers detect a
+    /// concurrent item only by that key, and would overwrite it.
+    private boolean insert(Op.Put item, int priority) {
+        var ifMissing = Txn.when(Compare.missing(item.key()));
+        var marker = Op.put(Key.of("__").plus(prefix).plus("%05d".formatted(priority)), Value.EMPTY);
+        try {
+            return client.kv().commit(ifMissing.then(marker, item)).succeeded();
+        } catch (RefusedException e) {
+            if (!e.is(Refusal.PERMISSION_DENIED)) {
+                throw e;
+            }
+            return client.kv().commit(ifMissing.then(item)).succeeded();
         }
     }
 

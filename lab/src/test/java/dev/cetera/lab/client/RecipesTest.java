@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import dev.cetera.client.Auth;
 import dev.cetera.client.CanceledException;
 import dev.cetera.client.Client;
 import dev.cetera.client.Compare;
@@ -23,6 +24,8 @@ import dev.cetera.client.concurrency.ReadWriteMutex;
 import dev.cetera.client.concurrency.Session;
 import dev.cetera.client.concurrency.Stm;
 import dev.cetera.client.leasing.Leasing;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -351,6 +354,23 @@ class RecipesTest extends SharedMemberFixture {
         assertThat(List.of(priorityQueue.dequeue(), priorityQueue.dequeue(), priorityQueue.dequeue()))
                 .extracting(Value::string)
                 .containsExactly("high", "high too", "low");
+    }
+
+    @Test
+    void priorityQueueNeedsPermissionOnlyForItsPrefix() throws Exception {
+        var etcd = scope.closing(Member.create(scope.directory(), "auth")).start(Program.etcd("3.7"));
+        var anonymous = scope.closing(Client.connect(etcd.endpoint()));
+        var auth = anonymous.auth();
+        for (var name : List.of("root", "producer")) {
+            auth.addUser(name, "secret");
+            auth.addRole(name);
+            auth.grantRole(name, name);
+        }
+        auth.grantPermission("producer", new Auth.Permission(Auth.Access.READ_WRITE, KeyRange.prefix("p/")));
+        auth.enable();
+        var queue = new PriorityQueue(scope.closing(anonymous.as("producer", "secret")), "p");
+        queue.enqueue(Value.of("item"), 1);
+        assertThat(queue.poll()).contains(Value.of("item"));
     }
 
     @Test
