@@ -45,7 +45,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -69,9 +68,6 @@ public final class UnreliableStore implements AutoCloseable {
 
     /// While false, renewals get no response, so no client notices a restore through them.
     public volatile boolean servesRenewals = true;
-
-    /// How many of the next transactions fail as under a NOSPACE alarm.
-    public final AtomicInteger transactionsToRefuse = new AtomicInteger();
 
     /// Runs the lease grants.
     volatile Executor grantExecutor = Runnable::run;
@@ -309,10 +305,6 @@ public final class UnreliableStore implements AutoCloseable {
 
         @Override
         public void txn(TxnRequest request, StreamObserver<dev.cetera.api.etcdserverpb.TxnResponse> observer) {
-            if (transactionsToRefuse.getAndUpdate(count -> Math.max(0, count - 1)) > 0) {
-                observer.onError(Refusal.NO_SPACE.status().asRuntimeException());
-                return;
-            }
             respond(observer, () -> keys.txn(request));
         }
 

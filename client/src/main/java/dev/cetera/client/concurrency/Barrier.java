@@ -3,7 +3,6 @@ package dev.cetera.client.concurrency;
 import dev.cetera.client.Client;
 import dev.cetera.client.Compare;
 import dev.cetera.client.Key;
-import dev.cetera.client.KeyRange;
 import dev.cetera.client.Op;
 import dev.cetera.client.Txn;
 import dev.cetera.client.Value;
@@ -32,8 +31,15 @@ public final class Barrier {
         client.kv().delete(key);
     }
 
-    /// Blocks until the barrier is open.
+    /// Blocks until the barrier is open, or has been released and held again.
     public void await() {
-        KeyWaits.awaitEmpty(client, KeyRange.of(key));
+        var response = client.kv().get(key);
+        var hold = response.first();
+        while (hold.isPresent()) {
+            long heldSince = hold.get().createRevision();
+            new KeyWaits(client).awaitDeletion(hold.get(), response.header());
+            response = client.kv().get(key);
+            hold = response.first().filter(kv -> kv.createRevision() <= heldSince);
+        }
     }
 }

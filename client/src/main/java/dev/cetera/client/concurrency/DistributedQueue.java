@@ -9,7 +9,6 @@ import dev.cetera.client.KeyRange;
 import dev.cetera.client.Op;
 import dev.cetera.client.Txn;
 import dev.cetera.client.Value;
-import dev.cetera.client.WatchOption;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -51,7 +50,7 @@ public final class DistributedQueue {
             if (result.value().isPresent()) {
                 return result.value().get();
             }
-            KeyWaits.awaitChange(client, keys, result.revision() + 1, WatchOption.Events.PUTS);
+            new KeyWaits(client).awaitPut(keys, result.revision());
         }
     }
 

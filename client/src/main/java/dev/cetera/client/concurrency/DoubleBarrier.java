@@ -1,21 +1,18 @@
 package dev.cetera.client.concurrency;
 
-import dev.cetera.client.Client;
-import dev.cetera.client.Compare;
 import dev.cetera.client.GetOption;
+import dev.cetera.client.GetOption.SortOrder;
+import dev.cetera.client.GetOption.SortTarget;
+import dev.cetera.client.GetResponse;
 import dev.cetera.client.Key;
 import dev.cetera.client.KeyRange;
-import dev.cetera.client.Op;
-import dev.cetera.client.Txn;
 import dev.cetera.client.Value;
-import dev.cetera.client.WatchOption;
 import org.jspecify.annotations.Nullable;
 
 /// A barrier that a fixed number of processes enter together and leave together. Single-use. Not thread-safe: use it
 /// from one thread.
 public final class DoubleBarrier {
     private final Session session;
-    private final Key name;
     private final Key waitersPrefix;
     private final Key readyKey;
     private final int count;
@@ -26,9 +23,8 @@ public final class DoubleBarrier {
     /// @param count the number of participants required
     public DoubleBarrier(Session session, String name, int count) {
         this.session = session;
-        this.name = Key.of(name);
-        this.waitersPrefix = this.name.plus("/waiters/");
-        this.readyKey = this.name.plus("/ready");
+        this.waitersPrefix = Key.of(name + "/waiters/");
+        this.readyKey = Key.of(name + "/ready");
         this.count = count;
     }
 
@@ -41,7 +37,7 @@ public final class DoubleBarrier {
         var noPredecessors = KeyRange.of(waitersPrefix);
         var ownKey = WaiterKey.create(deadline, waitersPrefix, noPredecessors, Value.EMPTY);
         try {
-            awaitAll(deadline);
+            awaitAll(deadline, ownKey.createRevision());
         } catch (RuntimeException e) {
             ownKey.leaveAsync();
             throw e;
@@ -49,19 +45,28 @@ public final class DoubleBarrier {
         waiter = ownKey;
     }
 
-    private void awaitAll(SessionDeadline deadline) {
-        Client client = session.client();
-        var countResponse = client.kv().get(KeyRange.prefix(waitersPrefix), GetOption.DEFAULTS.withCountOnly());
-        if (countResponse.count() >= count) {
-            client.kv().commit(Txn.when(Compare.missing(readyKey)).then(Op.put(readyKey, Value.EMPTY)));
+    /// The participant that completes the count puts the ready key even if it exists, because Go's wait for that event.
+    /// A ready key that is older than every participant remains from an earlier group.
+    private void awaitAll(SessionDeadline deadline, long ownRevision) {
+        var kv = session.client().kv();
+        var entered = participantsUpTo(ownRevision).kvs();
+        if (entered.size() >= count) {
+            kv.put(readyKey, Value.EMPTY);
             return;
         }
-        for (var response = client.kv().get(readyKey);
-                response.kvs().isEmpty();
-                response = client.kv().get(readyKey)) {
-            KeyWaits.awaitChange(
-                    deadline, KeyRange.of(readyKey), response.header().revision() + 1, WatchOption.Events.PUTS);
+        long firstEntry = entered.isEmpty() ? ownRevision : entered.get(0).createRevision();
+        var ready = kv.get(readyKey);
+        while (ready.kvs().stream().noneMatch(key -> key.modRevision() > firstEntry)) {
+            new KeyWaits(deadline)
+                    .awaitPut(KeyRange.of(readyKey), ready.header().revision());
+            ready = kv.get(readyKey);
         }
+    }
+
+    /// Lists the participants that had entered at a revision, or all for 0, oldest first.
+    private GetResponse participantsUpTo(long revision) {
+        var option = GetOption.DEFAULTS.withSort(SortTarget.CREATE_REVISION, SortOrder.ASCENDING);
+        return session.client().kv().get(KeyRange.prefix(waitersPrefix), option.withCreateRevisions(0, revision));
     }
 
     /// Blocks until all participants have left. Returns immediately if the caller has not entered.
@@ -70,9 +75,31 @@ public final class DoubleBarrier {
         if (ownKey == null) {
             return;
         }
-        ownKey.leave();
         waiter = null;
-        KeyWaits.awaitEmpty(session.client(), KeyRange.prefix(waitersPrefix));
-        session.client().kv().delete(readyKey);
+        try {
+            awaitDepartures(ownKey);
+        } finally {
+            ownKey.leaveAsync();
+        }
+    }
+
+    /// As in Go, the oldest participant leaves last, and deletes the ready key before its own.
+    private void awaitDepartures(WaiterKey ownKey) {
+        var waits = new KeyWaits(session.client());
+        var present = participantsUpTo(0);
+        long startRevision = present.header().revision();
+        for (; !present.kvs().isEmpty(); present = participantsUpTo(startRevision)) {
+            var keys = present.kvs();
+            if (!ownKey.isSameKey(keys.get(0))) {
+                ownKey.leave();
+                waits.awaitDeletion(keys.get(0), present.header());
+            } else if (keys.size() > 1) {
+                waits.awaitDeletion(keys.get(keys.size() - 1), present.header());
+            } else {
+                session.client().kv().delete(readyKey);
+                ownKey.leave();
+                return;
+            }
+        }
     }
 }

@@ -75,22 +75,13 @@ public final class Election {
             this.listener = listener;
         }
 
-        /// Returns whether the change is only the [claim][WaiterKey] of a leader that has waited.
-        private static boolean isClaim(@Nullable KeyValue before, KeyValue after) {
-            return before != null
-                    && before.version() == 1
-                    && before.key().equals(after.key())
-                    && before.createRevision() == after.createRevision()
-                    && before.value().equals(after.value());
-        }
-
         private void update() {
             lock.lock();
             try {
                 var leader = view.all().stream()
                         .min(Comparator.comparingLong(KeyValue::createRevision))
                         .orElse(null);
-                boolean isNew = leader != null && !leader.equals(lastLeader) && !isClaim(lastLeader, leader);
+                boolean isNew = leader != null && !leader.equals(lastLeader);
                 lastLeader = leader;
                 if (isNew) {
                     listener.accept(leader);
@@ -109,7 +100,7 @@ public final class Election {
 
         Leadership(WaiterKey waiter) {
             this.waiter = waiter;
-            this.modRevision = waiter.modRevision();
+            this.modRevision = waiter.createRevision();
         }
 
         /// Returns the leader's key.
@@ -122,9 +113,14 @@ public final class Election {
             return waiter.createRevision();
         }
 
-        /// Returns a transaction condition that holds only while this candidate is the leader.
+        /// Returns a transaction condition that holds while the leader's key exists.
         public Compare isLeader() {
-            return waiter.guard();
+            return waiter.exists();
+        }
+
+        /// Starts a transaction that requires [#isLeader] and that no candidate is ahead, as [Mutex.Held#guardedTxn].
+        public Txn guardedTxn() {
+            return waiter.guardedTxn();
         }
 
         /// Returns whether the leader has not resigned and its session is still valid, according to the local clock.
@@ -143,21 +139,17 @@ public final class Election {
                 // An abandoned attempt may be applied at any later time. The comparison keeps it from overwriting a
                 // newer value.
                 var txn = Txn.when(isLeader(), Compare.modRevision(key).equalTo(modRevision))
-                        .then(put)
-                        .otherwise(Op.get(key));
+                        .then(put, waiter.getOldest())
+                        .otherwise(waiter.getOldest());
                 var response = SessionDeadline.of(session)
                         .retry(timeout -> session.client().kv().within(timeout).commit(txn));
-                if (response.succeeded()) {
-                    modRevision = response.header().revision();
-                    return;
-                }
-                var current = response.get(0)
+                var current = response.get(response.succeeded() ? 1 : 0)
                         .first()
-                        .filter(waiter::isHeldIn)
+                        .filter(waiter::isSameKey)
                         .orElseThrow(() -> new ClientException(ClientException.Reason.ELECTION_NOT_LEADER));
                 modRevision = current.modRevision();
                 if (current.value().equals(proclamation)) {
-                    return; // written by an attempt whose response was lost
+                    return; // written by this attempt, or by one whose response was lost
                 }
             }
         }

@@ -3,76 +3,65 @@ package dev.cetera.client.concurrency;
 import dev.cetera.client.Client;
 import dev.cetera.client.CompactedException;
 import dev.cetera.client.GetOption;
+import dev.cetera.client.GetResponse;
+import dev.cetera.client.Header;
 import dev.cetera.client.KeyRange;
+import dev.cetera.client.KeyValue;
 import dev.cetera.client.Op;
-import dev.cetera.client.WatchIterator;
 import dev.cetera.client.WatchOption;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 
-/// Blocks until a range is empty (a wait for deletes) or has a key (a wait for puts). A restore can bring that about
-/// without an event, so a wait also counts the keys at intervals.
-final class KeyWaits {
-    private KeyWaits() {}
+/// Waits for a change after a read. A wait also ends if its history is compacted, so the caller must read again.
+/// A restore changes keys without events, so a wait reads them at intervals too. Immutable.
+///
+/// @param remaining limits a wait in nanoseconds, and throws when the caller must stop waiting
+record KeyWaits(Client client, LongFunction<Duration> remaining) {
+    /// The longest time until a waiter notices that its session is lost.
+    private static final long SESSION_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /// Blocks until the range is empty.
-    static void awaitEmpty(Client client, KeyRange keys) {
-        while (true) {
-            var response = client.kv().get(keys);
-            if (response.count() == 0) {
-                return;
+    private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(10);
+
+    KeyWaits(Client client) {
+        this(client, Duration::ofNanos);
+    }
+
+    KeyWaits(SessionDeadline deadline) {
+        this(deadline.session().client(), deadline::remaining);
+    }
+
+    void awaitDeletion(KeyValue kv, Header read) {
+        Predicate<GetResponse> isGone =
+                response -> response.kvs().stream().noneMatch(now -> now.createRevision() == kv.createRevision());
+        await(KeyRange.of(kv.key()), read.revision(), WatchOption.Events.DELETES, isGone);
+    }
+
+    void awaitPut(KeyRange keys, long readRevision) {
+        await(keys, readRevision, WatchOption.Events.PUTS, response -> response.count() > 0);
+    }
+
+    /// Keeps one watch for the whole wait, because creating a watch is slow when there are thousands of waiters.
+    private void await(KeyRange keys, long readRevision, WatchOption.Events kind, Predicate<GetResponse> hasChanged) {
+        var option = WatchOption.DEFAULTS.withStartRevision(readRevision + 1).withOnly(kind);
+        try (var events = client.watch().begin(keys, option.requiringLeader())) {
+            var isOver = CompletableFuture.completedFuture(false);
+            long lastCheckNanos = System.nanoTime();
+            while (events.poll(remaining.apply(SESSION_CHECK_NANOS)).isEmpty() && !isOver.getNow(false)) {
+                if (System.nanoTime() - lastCheckNanos >= RECHECK_INTERVAL.toNanos()) {
+                    lastCheckNanos = System.nanoTime();
+                    // A failure is ignored, because the watch outlasts an outage.
+                    isOver = client.kv()
+                            .within(RECHECK_INTERVAL)
+                            .async()
+                            .get(Op.get(keys, GetOption.DEFAULTS.withLimit(1)))
+                            .handle((response, failure) -> failure == null && hasChanged.test(response));
+                }
             }
-            awaitChange(client, keys, response.header().revision() + 1, WatchOption.Events.DELETES);
-        }
-    }
-
-    /// Blocks until a key in the range has changed at the given revision or later. Also returns if that history is
-    /// compacted.
-    static void awaitChange(Client client, KeyRange keys, long startRevision, WatchOption.Events kind) {
-        try (var events = client.watch().open(keys, watchOption(startRevision, kind))) {
-            awaitChange(client, events, keys, kind, Duration::ofNanos);
         } catch (CompactedException e) {
-            return; // the caller reads the current state
+            return; // the change may have been in the compacted history
         }
-    }
-
-    /// Blocks until a key in the range has changed or its history is compacted, and throws when `deadline` expires.
-    static void awaitChange(SessionDeadline deadline, KeyRange keys, long startRevision, WatchOption.Events kind) {
-        try (var events = deadline.session().client().watch().begin(keys, watchOption(startRevision, kind))) {
-            awaitChange(deadline.session().client(), events, keys, kind, deadline::remaining);
-        } catch (CompactedException e) {
-            return; // the caller reads the current state
-        }
-    }
-
-    /// @param remaining limits a wait in nanoseconds, and throws when the caller must stop waiting
-    private static void awaitChange(
-            Client client,
-            WatchIterator events,
-            KeyRange keys,
-            WatchOption.Events kind,
-            LongFunction<Duration> remaining) {
-        var isOver = CompletableFuture.completedFuture(false);
-        long lastCheckNanos = System.nanoTime();
-        while (events.poll(remaining.apply(WaiterKey.SESSION_CHECK_NANOS)).isEmpty() && !isOver.getNow(false)) {
-            if (System.nanoTime() - lastCheckNanos >= WaiterKey.RECHECK_NANOS) {
-                lastCheckNanos = System.nanoTime();
-                // A failure is ignored, because the watch outlasts an outage.
-                isOver = client.kv()
-                        .within(Duration.ofNanos(WaiterKey.RECHECK_NANOS))
-                        .async()
-                        .get(Op.get(keys, GetOption.DEFAULTS.withCountOnly()))
-                        .handle((response, failure) ->
-                                failure == null && (response.count() == 0) == (kind == WatchOption.Events.DELETES));
-            }
-        }
-    }
-
-    private static WatchOption watchOption(long startRevision, WatchOption.Events kind) {
-        return WatchOption.DEFAULTS
-                .withStartRevision(startRevision)
-                .withOnly(kind)
-                .requiringLeader();
     }
 }

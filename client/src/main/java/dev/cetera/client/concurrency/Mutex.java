@@ -3,6 +3,7 @@ package dev.cetera.client.concurrency;
 import dev.cetera.client.Compare;
 import dev.cetera.client.DeadlineException;
 import dev.cetera.client.Key;
+import dev.cetera.client.Txn;
 import dev.cetera.client.Value;
 import java.time.Duration;
 import java.util.Optional;
@@ -91,10 +92,20 @@ public final class Mutex {
             return waiter.key();
         }
 
-        /// Returns a transaction condition that holds only while the lock is held. The conditions of two holders that
-        /// exclude each other never hold together, even after the cluster was restored from a backup.
+        /// Returns the store's revision at the acquisition. A read at it sees the writes of all earlier holders.
+        public long revision() {
+            return waiter.acquiredRevision();
+        }
+
+        /// Returns a transaction condition that holds while the lock's key exists, as `IsOwner` of etcd's Go client.
         public Compare isHeld() {
-            return waiter.guard();
+            return waiter.exists();
+        }
+
+        /// Starts a transaction that requires [#isHeld] and, except for a read lock, that no key is ahead in the queue.
+        /// It thus fails if a restore has brought an earlier holder back. Needs etcd 3.3.
+        public Txn guardedTxn() {
+            return waiter.guardedTxn();
         }
 
         /// Returns whether the lock is unreleased and its session still valid, according to the local clock.

@@ -6,10 +6,8 @@ import dev.cetera.client.ClientException;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.KeepAlive;
 import dev.cetera.client.LeaseListener;
-import dev.cetera.client.Op;
 import dev.cetera.client.Txn;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -42,8 +40,8 @@ final class WaiterLeases {
 
     private final ReentrantLock lock = new ReentrantLock();
 
-    @GuardedBy("lock")
-    private final Set<KeepAlive> inUse = new HashSet<>();
+    /// Grows only under the lock, so that closing misses no lease.
+    private final Set<KeepAlive> inUse = ConcurrentHashMap.newKeySet();
 
     /// Completes when all revocations started so far have ended.
     @GuardedBy("lock")
@@ -80,30 +78,16 @@ final class WaiterLeases {
             throw new ClientException(ClientException.Reason.LOCK_LOST);
         }
         var unused = lease.lost().thenAccept(cause -> {
-            if (isInUse(lease)) {
+            if (inUse.contains(lease)) {
                 onLost.accept(cause);
             }
         });
         return lease;
     }
 
-    private boolean isInUse(KeepAlive lease) {
-        lock.lock();
-        try {
-            return inUse.contains(lease);
-        } finally {
-            lock.unlock();
-        }
-    }
-
     /// Returns whether all leases in use can be relied on.
     boolean areAlive() {
-        lock.lock();
-        try {
-            return inUse.stream().allMatch(KeepAlive::isAlive);
-        } finally {
-            lock.unlock();
-        }
+        return inUse.stream().allMatch(KeepAlive::isAlive);
     }
 
     long resumptions() {
@@ -137,11 +121,14 @@ final class WaiterLeases {
         var unused = client.kv()
                 .within(REQUEST_TIMEOUT)
                 .async()
-                .commit(Txn.when(held.guard()).then(Op.get(held.key())))
+                .commit(Txn.when(held.exists()).then(held.getOldest()))
                 .whenComplete((response, failure) -> {
                     if (failure instanceof EtcdException cause && cause.mayPass()) {
                         client.later(() -> verifyHeldKey(leaseId), RETRY_DELAY);
-                    } else if (failure == null && !response.succeeded() && held.isAlive()) {
+                    } else if (failure == null
+                            && held.isAlive()
+                            && (!response.succeeded()
+                                    || held.predecessorIn(response.get(0)).isPresent())) {
                         onLost.accept(new ClientException(ClientException.Reason.LOCK_LOST));
                     }
                 });
@@ -149,22 +136,12 @@ final class WaiterLeases {
 
     /// Returns whether any lease in use is at risk.
     boolean areAtRisk() {
-        lock.lock();
-        try {
-            return inUse.stream().anyMatch(KeepAlive::isAtRisk);
-        } finally {
-            lock.unlock();
-        }
+        return inUse.stream().anyMatch(KeepAlive::isAtRisk);
     }
 
     /// Stops renewing a lease. Its end no longer affects the session.
     void remove(KeepAlive lease) {
-        lock.lock();
-        try {
-            inUse.remove(lease);
-        } finally {
-            lock.unlock();
-        }
+        inUse.remove(lease);
         lease.close();
         heldKeys.remove(lease.leaseId());
     }

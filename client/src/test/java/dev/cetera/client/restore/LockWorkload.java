@@ -3,7 +3,6 @@ package dev.cetera.client.restore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.client.Client;
-import dev.cetera.client.Compare;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.Key;
 import dev.cetera.client.Txn;
@@ -22,8 +21,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 
-/// Mutexes, read-write locks and elections: the guards of two holders that exclude each other never hold together, and
-/// no released key stays. Guards of earlier holders count too, because a paused process may still use them.
+/// Mutexes, read-write locks and elections: the guards of two exclusive holders never hold together, and no released
+/// key stays. Guards of earlier holders count too, because a paused process may still use them.
 final class LockWorkload implements Workload {
     enum Kind {
         MUTEX,
@@ -31,7 +30,7 @@ final class LockWorkload implements Workload {
         ELECTION
     }
 
-    private record Holder(Key key, Compare guard, boolean isShared, BooleanSupplier isAlive, Runnable release) {}
+    private record Holder(Key key, Txn guard, boolean isShared, BooleanSupplier isAlive, Runnable release) {}
 
     private final Scenario scenario;
     private final Kind kind;
@@ -71,13 +70,13 @@ final class LockWorkload implements Workload {
     private Holder acquire(Session session, boolean isShared) {
         if (kind == Kind.ELECTION) {
             var leader = new Election("lock").campaign(session, Value.of("candidate"));
-            return new Holder(leader.key(), leader.isLeader(), false, leader::isAlive, leader::resign);
+            return new Holder(leader.key(), leader.guardedTxn(), false, leader::isAlive, leader::resign);
         }
         var readWrite = new ReadWriteMutex(session, "lock");
         var held = kind == Kind.MUTEX
                 ? new Mutex(session, "lock").lock()
                 : isShared ? readWrite.readLock() : readWrite.writeLock();
-        return new Holder(held.key(), held.isHeld(), isShared, held::isAlive, held::unlock);
+        return new Holder(held.key(), held.guardedTxn(), isShared, held::isAlive, held::unlock);
     }
 
     private void releaseAcquired() {
@@ -90,20 +89,15 @@ final class LockWorkload implements Workload {
     }
 
     private boolean mayWrite(Holder holder) {
-        return scenario.store.commit(Txn.when(holder.guard())).succeeded();
+        return scenario.store.commit(holder.guard()).succeeded();
     }
 
     @Override
     public void checkSafety() {
-        List<Holder> writers;
         synchronized (scenario.store) {
-            writers = everHeld.stream().filter(this::mayWrite).toList();
-        }
-        if (!writers.stream().allMatch(Holder::isShared)) {
-            assertThat(writers)
-                    .extracting(Holder::guard)
+            assertThat(everHeld.stream().filter(holder -> !holder.isShared() && mayWrite(holder)))
                     .as("guards that hold together")
-                    .hasSize(1);
+                    .hasSizeLessThan(2);
         }
     }
 

@@ -22,6 +22,7 @@ import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.TestScope;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -45,9 +46,19 @@ class RestoredClusterInteropTest {
         var keys = KeyRange.prefix("config/");
         var file = scope.directory().resolve("snapshot.db");
         client.kv().put("config/mode", "saved");
+        var mutex = new Mutex(Session.open(client, Duration.ofHours(1)), "m");
+        var earlierHolder = mutex.lock();
+        var waiter = CompletableFuture.supplyAsync(mutex::lock, Thread::startVirtualThread);
+        Await.await(
+                "two in the queue",
+                TIMEOUT,
+                () -> client.kv().get(KeyRange.prefix("m/")).count() == 2);
         try (var snapshot = client.maintenance().snapshot()) {
             snapshot.saveTo(file);
         }
+        earlierHolder.unlock();
+        var laterGuard = waiter.get().guardedTxn();
+        assertThat(client.kv().commit(laterGuard).succeeded()).isTrue();
         var view = client.view(keys);
         var changes = Mirror.of(client, keys).changes();
         for (int i = 0; i < 20; i++) {
@@ -84,6 +95,9 @@ class RestoredClusterInteropTest {
                 .isZero();
         member.start(program);
 
+        assertThat(client.kv().get(KeyRange.prefix("m/")).count()).isEqualTo(2);
+        assertThat(client.kv().commit(earlierHolder.guardedTxn()).succeeded()).isTrue();
+        assertThat(client.kv().commit(laterGuard).succeeded()).isFalse();
         var restored = client.kv().get(keys).kvs();
         Await.await("the view is restored", TIMEOUT, () -> view.all().equals(restored) && view.isCurrent());
         Await.await(
