@@ -1,0 +1,5 @@
+/// The Java client's recipes beside those of etcd's Go client and of an earlier build.
+@NullMarked
+package dev.cetera.lab.interop.recipes;
+
+import org.jspecify.annotations.NullMarked;
