@@ -27,6 +27,9 @@ jobs:
       options: --privileged --init --volume /tmp
     steps:
       - uses: actions/checkout@v5
+        with:
+          # The release tier compiles an earlier client.
+          fetch-depth: 0
       # A JDK is released every March and September, and builds of it exist a month later. JDK 25 is of September 2025.
       - id: newest
         if: matrix.jdk == 'newest'
