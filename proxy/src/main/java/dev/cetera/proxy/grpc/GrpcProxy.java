@@ -97,6 +97,7 @@ public final class GrpcProxy implements AutoCloseable {
                     flags.get(ProxySetting.EXPERIMENTAL_ENABLE_GRPC_LOGGING));
             var services = new ProxyServices(members.upstream, options, registration, metrics, onFatalError);
             shutdownSteps.push(services::close);
+            eventLoops.unsentBudget().addViewDemand(services::hasWaitingTransfers);
 
             var memberMetrics = new MemberMetricsEndpoint(eventLoops, flags, members::firstUrl);
             shutdownSteps.push(memberMetrics::close);

@@ -86,6 +86,11 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
     private final RangeCache cache = new RangeCache(HeapPlan.CURRENT.bytes(Budget.PROXY_CACHE), System::nanoTime);
     private final WatchCoalescer watches;
 
+    /// By method name. Each has its own queue, so that slow lists do not delay a backup.
+    private final Map<String, TransferQueue> transfers = Map.of(
+            KVGrpc.getRangeStreamMethod().getFullMethodName(), new TransferQueue(),
+            MaintenanceGrpc.getSnapshotMethod().getFullMethodName(), new TransferQueue());
+
     /// Separate from the relay thread, so that a snapshot transfer cannot delay a lease renewal.
     private final ProxyThread leaseThread;
 
@@ -170,8 +175,9 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
 
     private <Q extends Message> void addStream(
             MethodDescriptor<Q, ?> method, UnaryOperator<Q> requestMapper, UnaryOperator<Payload> responseMapper) {
+        var queue = transfers.get(method.getFullMethodName());
         var route = new StreamRelay.Route<>(
-                upstream, relayThread, Encoded.withRawResponses(method), requestMapper, responseMapper);
+                upstream, relayThread, queue, Encoded.withRawResponses(method), requestMapper, responseMapper);
         var parser = parser(method);
         add(method, (call, headers) -> new StreamRelay<>(call, headers, parser, maxRequestBytes, route));
     }
@@ -193,6 +199,10 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
         var marshaller = (MethodDescriptor.PrototypeMarshaller<Q>) method.getRequestMarshaller();
         return (Parser<Q>)
                 Objects.requireNonNull(marshaller.getMessagePrototype()).getParserForType();
+    }
+
+    boolean hasWaitingTransfers() {
+        return transfers.values().stream().anyMatch(TransferQueue::hasWaiters);
     }
 
     @Override

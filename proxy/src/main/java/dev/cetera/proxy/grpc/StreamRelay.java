@@ -7,6 +7,7 @@ import dev.cetera.client.call.StreamCall;
 import dev.cetera.proxy.grpc.call.Credentials;
 import dev.cetera.proxy.grpc.call.Payload;
 import dev.cetera.proxy.grpc.call.Upstream;
+import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.call.SingleRequestListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -25,9 +26,12 @@ import org.jspecify.annotations.Nullable;
 /// The listener methods run on the event loop and only submit tasks. Everything else is confined to the route's thread.
 final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, ByteString> {
     /// The relay configuration of one method. Immutable.
+    ///
+    /// @param transfers null if the streams are mostly idle and never finish, so that they must not take turns
     record Route<Q>(
             Upstream upstream,
             Executor thread,
+            @Nullable TransferQueue transfers,
             MethodDescriptor<Q, Payload> method,
             UnaryOperator<Q> requestMapper,
             UnaryOperator<Payload> responseMapper) {}
@@ -47,11 +51,22 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
         super(call, parser, maxBytes);
         this.route = route;
         this.caller = Credentials.of(headers);
+        if (route.transfers() != null) {
+            ChunkedResponseSink.markTransferring(call);
+        }
         call.request(2);
     }
 
     @Override
     public void begin(Q request) {
+        if (route.transfers() == null) {
+            open(request);
+        } else {
+            route.transfers().add(this, () -> open(request));
+        }
+    }
+
+    private void open(Q request) {
         route.thread().execute(() -> {
             if (!ended) {
                 call.sendHeaders(new Metadata());
@@ -93,6 +108,9 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
             ended = true;
             if (stream != null) {
                 stream.cancel();
+            }
+            if (route.transfers() != null) {
+                route.transfers().remove(this);
             }
             if (!call.isCancelled()) {
                 call.close(status, new Metadata());

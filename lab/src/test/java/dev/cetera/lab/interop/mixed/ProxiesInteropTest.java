@@ -3,8 +3,13 @@ package dev.cetera.lab.interop.mixed;
 import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.client.Client;
+import dev.cetera.client.Key;
 import dev.cetera.client.KeyRange;
+import dev.cetera.client.Value;
 import dev.cetera.client.WatchOption;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
@@ -12,10 +17,16 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.testkit.LoopbackPorts;
 import dev.cetera.testkit.TestScope;
+import io.grpc.Context;
+import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -34,7 +45,10 @@ class ProxiesInteropTest {
     }
 
     private Proxy start(String command, String readyLine, String... flags) throws IOException {
-        var program = Program.underTest();
+        return start(Program.underTest(), command, readyLine, flags);
+    }
+
+    private Proxy start(Program program, String command, String readyLine, String... flags) throws IOException {
         var log = scope.directory().resolve(command + ".log");
         var commandLine = new ArrayList<>(program.command());
         String address;
@@ -81,6 +95,60 @@ class ProxiesInteropTest {
         for (var running : List.of(gateway, proxy)) {
             running.process().destroy();
             assertThat(running.process().waitFor()).isEqualTo(143);
+        }
+    }
+
+    @Test
+    void rangeStreamsBeyondTheGrpcProxysMemoryWaitAndDelayNoOtherCall() throws Exception {
+        var member = member("cetera").start(Program.underTest(), "--unsafe-no-fsync");
+        var proxy = start(
+                Program.underTest().withHeap("128m"),
+                "grpc-proxy",
+                "started gRPC proxy",
+                "--endpoints=" + member.endpoint());
+        var client = scope.closing(Client.connect(proxy.endpoint()));
+        int keyCount = 60;
+        for (int i = 0; i < keyCount; i++) {
+            client.kv().put("data/" + i, "v".repeat(100_000));
+        }
+        var channel = NettyChannelBuilder.forAddress(
+                        "127.0.0.1", URI.create(proxy.endpoint()).getPort())
+                .usePlaintext()
+                .flowControlWindow(64 << 10)
+                .build();
+        scope.closing(channel::shutdownNow);
+        var kv = KVGrpc.newBlockingStub(channel).withDeadlineAfter(2, TimeUnit.MINUTES);
+        var request = RangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("data/"))
+                .setRangeEnd(ByteString.copyFromUtf8("data0"))
+                .build();
+        var count = request.toBuilder().setCountOnly(true).build();
+        assertThat(kv.range(count).getCount()).isEqualTo(keyCount); // connects, so that the streams start in order
+
+        var abandoned = scope.closing(Context.current().withCancellation());
+        var unread = abandoned.call(
+                () -> Stream.generate(() -> kv.rangeStream(request)).limit(60).toList());
+        var waiting = Stream.generate(() -> kv.rangeStream(request)).limit(40).toList();
+        assertThat(unread.getFirst().hasNext()).isTrue();
+
+        assertThat(kv.range(count).getCount()).isEqualTo(keyCount);
+        var announcements = new AtomicInteger();
+        client.election().campaign(Key.of("e"), 0, Value.of("leader"));
+        for (int i = 0; i < 100; i++) {
+            scope.closing(client.election().observe(Key.of("e"), _ -> announcements.incrementAndGet()));
+        }
+        await("all observers are served", Cluster.WAIT_TIMEOUT, () -> announcements.get() == 100);
+        try (var snapshot = client.maintenance().snapshot()) {
+            snapshot.saveTo(scope.directory().resolve("snapshot.db"));
+        }
+
+        abandoned.close();
+        for (var stream : waiting) {
+            int received = 0;
+            while (stream.hasNext()) {
+                received += stream.next().getRangeResponse().getKvsCount();
+            }
+            assertThat(received).isEqualTo(keyCount);
         }
     }
 
