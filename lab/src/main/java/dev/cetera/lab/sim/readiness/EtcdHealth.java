@@ -48,13 +48,15 @@ public record EtcdHealth(FaultState state) {
         return voters().anyMatch(leader -> !healthyUnder(leader).isEmpty());
     }
 
-    /// Returns the voters that pass; none if that depends on where the leadership moves.
+    /// Returns the voters that pass; none if that depends on where the leadership moves, or if a backend is so
+    /// slow that about half of etcd's probes time out.
     List<Integer> healthyVoters() {
         boolean hasCut = voters().anyMatch(one -> voters().anyMatch(other -> isCut(one, other)));
+        boolean timesOutOften = state.load() == Load.STEADY && voters().anyMatch(id -> state.backend(id) == DiskCondition.SYNC_6_S);
         boolean mayMove = state.wal(0) != DiskCondition.FAST
                 || state.backend(0) != DiskCondition.FAST
                 || IntStream.range(0, state.voters() + state.learners()).anyMatch(id -> isCut(0, id));
-        return hasCut && mayMove ? List.of() : healthyUnder(0);
+        return (hasCut && mayMove) || timesOutOften ? List.of() : healthyUnder(0);
     }
 
     /// Returns whether three voters have one fault, with which one of them fails.
