@@ -1,5 +1,6 @@
 package dev.cetera.mvcc;
 
+import dev.cetera.indexing.IndexKeys;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

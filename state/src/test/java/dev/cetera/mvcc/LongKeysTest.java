@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.index.KeyVersion;
+import dev.cetera.indexing.IndexKeys;
 import dev.cetera.testkit.Seeds;
 import java.io.IOException;
 import java.lang.reflect.Modifier;

@@ -1,4 +1,4 @@
-package dev.cetera.mvcc;
+package dev.cetera.indexing;
 
 import dev.cetera.schema.Backend;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package dev.cetera.mvcc;
+package dev.cetera.indexing;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.disk.DiskFullException;

@@ -1,4 +1,4 @@
-package dev.cetera.mvcc;
+package dev.cetera.indexing;
 
 import dev.cetera.index.BulkLoad;
 import dev.cetera.index.IndexDirectory;
@@ -20,7 +20,7 @@ import java.io.IOException;
 ///
 /// A start verifies up to 16 MiB of the newest runs. Damage that shows later stops the member and deletes that run, so
 /// the next start rebuilds. Rebuilding in place would have to abandon a half-applied entry.
-final class IndexLoader {
+public final class IndexLoader {
     private final Snapshot snapshot;
     private final Annotation annotation;
     private final IndexDirectory directory;
@@ -34,7 +34,7 @@ final class IndexLoader {
     }
 
     /// Opens the index that the backend names, continues an interrupted rebuild, or starts one.
-    static LoadedIndex open(Backend backend, IndexDirectory directory, IndexSettings settings) throws IOException {
+    public static LoadedIndex open(Backend backend, IndexDirectory directory, IndexSettings settings) throws IOException {
         Annotation annotation;
         try (var snapshot = backend.snapshot()) {
             annotation = snapshot.verifyRows();
@@ -64,13 +64,13 @@ final class IndexLoader {
     }
 
     /// Completes the index that another member has sent with its file.
-    static LoadedIndex completeReceived(
+    public static LoadedIndex completeReceived(
             Snapshot snapshot, KeyIndex index, IndexDirectory directory, IndexSettings settings) throws IOException {
         return new IndexLoader(snapshot, snapshot.verifyRows(), directory, settings).update(index);
     }
 
     /// Builds an index for a file from another member, beside the current one.
-    static LoadedIndex rebuildForReceived(Snapshot snapshot, IndexDirectory directory, IndexSettings settings)
+    public static LoadedIndex rebuildForReceived(Snapshot snapshot, IndexDirectory directory, IndexSettings settings)
             throws IOException {
         return new IndexLoader(snapshot, snapshot.verifyRows(), directory, settings).rebuild("a snapshot was received");
     }

@@ -1,4 +1,4 @@
-package dev.cetera.mvcc;
+package dev.cetera.indexing;
 
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.index.IndexSnapshot;
@@ -13,16 +13,16 @@ import org.jspecify.annotations.Nullable;
 
 /// Verifies backend records against the checksums in the index, and remembers a failure, so that the member stops even
 /// if the reader that found it only fails its request. Thread-safe.
-final class RecordVerifier {
+public final class RecordVerifier {
     private final Path file;
     private volatile @Nullable CorruptionException damage;
 
-    RecordVerifier(Path file) {
+    public RecordVerifier(Path file) {
         this.file = file;
     }
 
     /// Returns the key-value of a record that was read for a version.
-    KeyValue verify(KeyVersion version, byte[] record) throws CorruptionException {
+    public KeyValue verify(KeyVersion version, byte[] record) throws CorruptionException {
         int actualChecksum = RecordSums.checksum(record);
         if (actualChecksum != version.checksum() || record.length != version.bytes()) {
             throw mismatch(
@@ -37,7 +37,7 @@ final class RecordVerifier {
     /// Verifies a record that was found by a scan, and returns its version.
     ///
     /// @param index a snapshot that was retained before the backend's was opened, and is not older than the record
-    KeyVersion verify(IndexSnapshot index, byte[] revisionKey, KeyValue record) throws IOException {
+    public KeyVersion verify(IndexSnapshot index, byte[] revisionKey, KeyValue record) throws IOException {
         long main = Revision.mainOf(revisionKey);
         int sub = (int) Revision.subOf(revisionKey);
         var version = record.isWellFormed() ? index.versionAt(IndexKeys.of(record.key()), main, sub) : null;
@@ -53,18 +53,18 @@ final class RecordVerifier {
                 + "; replace this member, or restore a backup");
     }
 
-    CorruptionException missing(long main, long sub) {
+    public CorruptionException missing(long main, long sub) {
         return corrupt("revision " + main + "_" + sub + " is missing");
     }
 
-    CorruptionException corrupt(String message) {
+    public CorruptionException corrupt(String message) {
         var corruption = new CorruptionException(file, -1, message);
         damage = corruption;
         return corruption;
     }
 
     /// Throws if any thread has found damage.
-    void requireIntact() throws CorruptionException {
+    public void requireIntact() throws CorruptionException {
         var corruption = damage;
         if (corruption != null) {
             throw corruption;

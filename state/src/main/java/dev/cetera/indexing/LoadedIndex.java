@@ -1,4 +1,4 @@
-package dev.cetera.mvcc;
+package dev.cetera.indexing;
 
 import dev.cetera.index.KeyIndex;
 import dev.cetera.schema.MetaKey;
@@ -8,18 +8,18 @@ import java.io.IOException;
 
 /// The key index of a backend file, up to date but not yet published to readers. Confined to its owner, and used once.
 public final class LoadedIndex {
-    final KeyIndex index;
+    public final KeyIndex index;
 
     /// The checksum of all records of the file.
-    final RecordSums recordSums;
+    public final RecordSums recordSums;
 
-    final long revision;
+    public final long revision;
 
     /// The revision of the last finished compaction, or -1.
-    final long finishedCompaction;
+    public final long finishedCompaction;
 
     /// The revision of the last scheduled compaction, or -1. It exceeds the finished one while that is in progress.
-    final long scheduledCompaction;
+    public final long scheduledCompaction;
 
     private LoadedIndex(
             KeyIndex index, RecordSums recordSums, long revision, long finishedCompaction, long scheduledCompaction) {

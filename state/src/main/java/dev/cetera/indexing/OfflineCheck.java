@@ -1,4 +1,4 @@
-package dev.cetera.mvcc;
+package dev.cetera.indexing;
 
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;

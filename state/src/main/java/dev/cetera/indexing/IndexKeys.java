@@ -1,4 +1,4 @@
-package dev.cetera.mvcc;
+package dev.cetera.indexing;
 
 import dev.cetera.index.KeyIndex;
 import dev.cetera.index.KeyVersion;
@@ -15,16 +15,16 @@ import org.jspecify.annotations.Nullable;
 /// 'k' | key                     one entry for each record of the backend
 /// 'l' | lease ID u64 | key      live while the key is attached to the lease
 /// ```
-final class IndexKeys {
+public final class IndexKeys {
     private static final byte KEY_TAG = 'k';
     private static final byte LEASE_TAG = 'l';
 
-    static final int KEY_PREFIX_BYTES = 1;
-    static final int LEASE_PREFIX_BYTES = 1 + Long.BYTES;
+    public static final int KEY_PREFIX_BYTES = 1;
+    public static final int LEASE_PREFIX_BYTES = 1 + Long.BYTES;
 
     private IndexKeys() {}
 
-    static byte[] of(byte[] key) {
+    public static byte[] of(byte[] key) {
         var prefixed = new byte[KEY_PREFIX_BYTES + key.length];
         prefixed[0] = KEY_TAG;
         System.arraycopy(key, 0, prefixed, KEY_PREFIX_BYTES, key.length);
@@ -32,11 +32,11 @@ final class IndexKeys {
     }
 
     /// Returns the end of a range of keys. A null `end` is unbounded.
-    static byte[] rangeEnd(byte @Nullable [] end) {
+    public static byte[] rangeEnd(byte @Nullable [] end) {
         return end == null ? new byte[] {KEY_TAG + 1} : of(end);
     }
 
-    static byte[] attachment(long lease, byte[] key) {
+    public static byte[] attachment(long lease, byte[] key) {
         return ByteBuffer.allocate(LEASE_PREFIX_BYTES + key.length)
                 .put(LEASE_TAG)
                 .putLong(lease)
@@ -45,11 +45,11 @@ final class IndexKeys {
     }
 
     /// Returns the end of the range of a lease's attachments.
-    static byte[] attachmentsEnd(long lease) {
+    public static byte[] attachmentsEnd(long lease) {
         return lease == -1 ? new byte[] {LEASE_TAG + 1} : attachment(lease + 1, new byte[0]);
     }
 
-    static byte[] stripPrefix(byte[] indexKey, int prefixBytes) {
+    public static byte[] stripPrefix(byte[] indexKey, int prefixBytes) {
         return Arrays.copyOfRange(indexKey, prefixBytes, indexKey.length);
     }
 
@@ -57,7 +57,7 @@ final class IndexKeys {
     ///
     /// @param indexKey the record's key, from [#of]
     /// @param previousLive the key's previous version; null if there is none or it is a tombstone
-    static KeyVersion add(
+    public static KeyVersion add(
             KeyIndex index,
             byte[] indexKey,
             long main,
@@ -110,7 +110,7 @@ final class IndexKeys {
     }
 
     /// Returns the version, or null if it is null or a tombstone.
-    static @Nullable KeyVersion liveOrNull(@Nullable KeyVersion version) {
+    public static @Nullable KeyVersion liveOrNull(@Nullable KeyVersion version) {
         return version == null || version.tombstone() ? null : version;
     }
 }
