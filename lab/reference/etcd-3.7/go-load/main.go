@@ -16,6 +16,9 @@
 //	steady RATE MILLIS        writes at a fixed rate per second, through one client that has all endpoints
 //	nodes N                   adds the objects of Kubernetes nodes until there are N
 //	kubernetes MILLIS         sends the traffic of these nodes
+//	objects N                 creates the N Lease objects that overwrite and update write, beside one watcher
+//	overwrite CLIENTS COUNT   puts them in random order
+//	update CLIENTS COUNT      the same by a transaction on the last revision; the watcher gets previous values
 //	fill N                    writes the N keys that list and list-keys read
 //	KIND CLIENTS BYTES MILLIS repeats one of list, list-keys, hash, read, write, renew, lock and reconnect; BYTES is
 //	                          the size of the value of read and write
@@ -49,6 +52,7 @@ type generator struct {
 	balanced    *clientv3.Client
 	keys        keySpace
 	cluster     kubernetes
+	leases      nodeLeases
 }
 
 func main() {
@@ -98,6 +102,10 @@ func (g *generator) run(line string, results *recorder) error {
 		return closedLoop(g.connections, args[0], args[1], millis(args[2]), results, g.keys.put)
 	case name == "get" && len(args) == 3:
 		return closedLoop(g.connections, args[0], args[1], millis(args[2]), results, g.keys.get)
+	case name == "objects" && len(args) == 1 && args[0] > 0:
+		return g.leases.create(g.connections, args[0], results)
+	case (name == "overwrite" || name == "update") && len(args) == 2 && args[1] > 0:
+		return g.leases.write(g.connections, args[0], args[1], name == "update", results)
 	case name == "fill" && len(args) == 1:
 		return fill(g.connections[0], args[0])
 	case len(args) == 3:

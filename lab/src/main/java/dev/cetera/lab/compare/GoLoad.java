@@ -29,6 +29,11 @@ final class GoLoad implements AutoCloseable {
     }
 
     GoLoad(Cluster cluster) throws IOException {
+        this(cluster, cluster.members());
+    }
+
+    /// @param targets the members that get the load
+    GoLoad(Cluster cluster, List<Member> targets) throws IOException {
         this.cluster = cluster;
         var command = new ArrayList<>(
                 List.of(ReferencePrograms.path("go-load", "go-load").toString()));
@@ -36,7 +41,7 @@ final class GoLoad implements AutoCloseable {
         if (tls != null) {
             command.addAll(List.of("-ca=" + tls.caFile(), "-cert=" + tls.certificate(), "-key=" + tls.key()));
         }
-        cluster.members().stream().map(Member::advertisedEndpoint).forEach(command::add);
+        targets.stream().map(Member::advertisedEndpoint).forEach(command::add);
         process = new ProcessBuilder(command).redirectError(Redirect.INHERIT).start();
     }
 

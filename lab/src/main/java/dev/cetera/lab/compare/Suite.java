@@ -12,6 +12,8 @@ enum Suite {
     THREE("3 members", 3, Links.PLAINTEXT, KeyValueSuite::measureAll),
     ONE_COLD("1 member", 1, Links.PLAINTEXT, KeyValueSuite::measureStart),
     THREE_COLD("3 members", 3, Links.PLAINTEXT, KeyValueSuite::measureStart),
+    SERIAL("3 members, 200,000 keys", 3, Links.PLAINTEXT, SerialSuite::measureSmallStore),
+    SERIAL_LARGE("1 member, 3 million keys", 1, Links.PLAINTEXT, SerialSuite::measureLargeStore),
     WORK("1 member", 1, Links.PLAINTEXT, WorkSuite::measureLocal),
     DELAYED("3 members, 20 ms apart", 3, Links.DELAYED, WorkSuite::measureRemote),
     RESTARTS("3 members", 3, Links.PLAINTEXT, StartSuite::measureRestarts),

@@ -5,7 +5,9 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /// The CPU and memory use of a process, as reported by Linux.
@@ -47,6 +49,25 @@ public record ProcessFigures(long cpuNanos, long residentBytes, long peakBytes) 
         String stat = Files.readString(proc.resolve("stat"));
         List<String> fields = List.of(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1));
         return (Long.parseLong(fields.get(userField)) + Long.parseLong(fields.get(systemField))) * NANOS_PER_TICK;
+    }
+
+    /// Returns the CPU time of a process's live threads, by their names without numeric suffixes.
+    public static Map<String, Long> cpuNanosByThread(long pid) throws IOException {
+        var times = new HashMap<String, Long>();
+        try (var threads = Files.newDirectoryStream(Path.of("/proc", Long.toString(pid), "task"))) {
+            for (Path thread : threads) {
+                try {
+                    var name = Files.readString(thread.resolve("comm")).strip().replaceFirst("[-#\\d]+$", "");
+                    var nanos = Files.readString(thread.resolve("schedstat")).split(" ", -1)[0];
+                    times.merge(name, Long.parseLong(nanos), Long::sum);
+                } catch (IOException e) {
+                    if (Files.exists(thread)) {
+                        throw e;
+                    }
+                }
+            }
+        }
+        return times;
     }
 
     /// Returns the memory that the kernel cannot reclaim without swap: anonymous and shared memory, and page
