@@ -51,6 +51,11 @@ public final class AuditInterceptor implements RequestInterceptor, ServerInterce
     }
 
     @Override
+    public boolean needsApplyOrder() {
+        return true;
+    }
+
+    @Override
     public void completed(ClientRequest request) {
         if (!request.status().isOk()) {
             var auditedCall = request.call().getAttributes().get(CALL);

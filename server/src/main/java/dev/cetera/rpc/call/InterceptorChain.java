@@ -29,6 +29,11 @@ record InterceptorChain(List<RequestInterceptor> interceptors) implements Reques
     }
 
     @Override
+    public boolean needsApplyOrder() {
+        return interceptors.stream().anyMatch(RequestInterceptor::needsApplyOrder);
+    }
+
+    @Override
     public void eventsSent(Client client, Events events) {
         for (var interceptor : interceptors) {
             interceptor.eventsSent(client, events);

@@ -23,6 +23,11 @@ public interface RequestInterceptor {
     /// Called once when the result of a request is known, before it is sent.
     default void completed(ClientRequest request) {}
 
+    /// Returns whether the applier itself must call [#completed] for a write, and so in the order of the log.
+    default boolean needsApplyOrder() {
+        return false;
+    }
+
     /// Called for each watch response that has events.
     default void eventsSent(Client client, Events events) {}
 

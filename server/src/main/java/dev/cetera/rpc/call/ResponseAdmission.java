@@ -114,7 +114,7 @@ final class ResponseAdmission<T> implements Callback<T> {
         callback.onError(error);
     }
 
-    private static @Nullable StreamedRange streamOf(Object value) {
+    static @Nullable StreamedRange streamOf(Object value) {
         if (value instanceof RangeEncoder range) {
             return range.unreadRange();
         }
