@@ -174,8 +174,12 @@ public final class View {
     private static KeyValue project(RangeQuery query, KeyVersion version, RecordReader reader)
             throws IOException, RecordReader.StaleViewException {
         return query.projection() == RangeQuery.Projection.NUMBERS
-                ? KeyValue.put(EMPTY, version.createRevision(), version.main(), version.version(), EMPTY, 0)
+                ? numbersOf(version)
                 : reader.read(version);
+    }
+
+    static KeyValue numbersOf(KeyVersion version) {
+        return KeyValue.put(EMPTY, version.createRevision(), version.main(), version.version(), EMPTY, 0);
     }
 
     // The following methods require the applier's thread, or a view from Store.withView.

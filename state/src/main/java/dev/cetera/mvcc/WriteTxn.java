@@ -9,6 +9,7 @@ import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.Revision;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,11 @@ public final class WriteTxn implements AutoCloseable {
 
     private @Nullable TxnSpill spill;
 
+    /// The last lookup, until the next change. A transaction usually puts the key that it has compared.
+    private @Nullable Lookup lastLookup;
+
+    private record Lookup(byte[] indexKey, @Nullable KeyVersion liveVersion) {}
+
     WriteTxn(Store store, long startRevision, long maxBytes, Runnable onSpill) {
         this.store = store;
         this.startRevision = startRevision;
@@ -80,7 +86,22 @@ public final class WriteTxn implements AutoCloseable {
 
     /// Like [View#range(RangeQuery, Predicate)].
     public Outcome<RangeSummary> range(RangeQuery query, Predicate<KeyValue> visitor) throws IOException {
-        return peek().range(query, visitor);
+        if (!query.isOneKey() || query.revision() > 0 || query.projection() != RangeQuery.Projection.NUMBERS) {
+            return peek().range(query, visitor);
+        }
+        var version = liveVersion(IndexKeys.of(query.key()));
+        if (version != null) {
+            var _ = visitor.test(View.numbersOf(version));
+        }
+        return new Outcome.Success<>(new RangeSummary(version == null ? 0 : 1, revision()));
+    }
+
+    private @Nullable KeyVersion liveVersion(byte[] indexKey) throws IOException {
+        if (lastLookup == null || !Arrays.equals(lastLookup.indexKey, indexKey)) {
+            var version = store.index().peek().versionAsOf(indexKey, startRevision + 1);
+            lastLookup = new Lookup(indexKey, IndexKeys.liveOrNull(version));
+        }
+        return lastLookup.liveVersion;
     }
 
     /// Puts a key. The arrays must not be modified afterward.
@@ -93,7 +114,7 @@ public final class WriteTxn implements AutoCloseable {
     public void put(byte[] key, ByteString value, long lease) throws IOException {
         var main = startRevision + 1;
         var indexKey = IndexKeys.of(key);
-        var liveVersion = IndexKeys.liveOrNull(store.index().peek().versionAsOf(indexKey, main));
+        var liveVersion = liveVersion(indexKey);
         var createRevision = liveVersion == null ? main : liveVersion.createRevision();
         var version = liveVersion == null ? 1 : liveVersion.version() + 1;
         var kv = KeyValue.put(key, createRevision, main, version, value, lease);
@@ -149,6 +170,7 @@ public final class WriteTxn implements AutoCloseable {
         if (changeCount > Revision.MAX_SUB) {
             throw new IllegalStateException("a transaction with more than " + Revision.MAX_SUB + " changes");
         }
+        lastLookup = null;
         boolean tombstone = event.type() == Event.Type.DELETE;
         var version = IndexKeys.add(
                 store.index(), indexKey, startRevision + 1, changeCount++, tombstone, stored, liveVersion);
