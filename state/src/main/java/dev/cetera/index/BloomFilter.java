@@ -8,7 +8,7 @@ final class BloomFilter {
     private static final int PROBES = 6;
 
     /// An odd multiplier that mixes the low bits of a number into its high bits.
-    private static final long MIX = 0x9e3779b97f4a7c15L;
+    static final long MIX = 0x9e3779b97f4a7c15L;
 
     private BloomFilter() {}
 

@@ -32,6 +32,7 @@ public final class IndexDirectory {
     private final Path path;
     private final IndexLimits limits;
     private final BlockCache cache;
+    private final AtomicLong usedFilterBytes = new AtomicLong();
     private final AtomicLong nextNumber = new AtomicLong(1);
     private final Set<Path> damagedFiles = ConcurrentHashMap.newKeySet();
     private volatile @Nullable CorruptionException damage;
@@ -42,7 +43,7 @@ public final class IndexDirectory {
         this.disk = disk;
         this.path = path;
         this.limits = limits;
-        this.cache = new BlockCache(limits.cacheBytes(), limits.blockBytes());
+        this.cache = new BlockCache(limits.cacheBytes() - limits.filterBytes(), limits.blockBytes());
     }
 
     IndexLimits limits() {
@@ -73,7 +74,7 @@ public final class IndexDirectory {
             boolean isComplete = Run.readFully(file, bytes, Math.max(0, file.size() - Footer.BYTES));
             var footer = isComplete ? Footer.decode(bytes) : null;
             var root = footer == null || footer.checksum() != id.checksum() ? null : Run.read(file, footer.root());
-            run = footer == null || root == null ? null : new Run(this, id.number(), file, footer, root);
+            run = footer == null || root == null ? null : new Run(this, id.number(), file, footer, root, null);
             return run;
         } finally {
             if (run == null) {
@@ -200,25 +201,47 @@ public final class IndexDirectory {
 
     NewRun create() throws IOException {
         long number = nextNumber();
-        return new NewRun(number, disk.open(file(number), OpenMode.CREATE_NEW));
+        return new NewRun(number, disk.open(file(number), OpenMode.CREATE_NEW), null);
+    }
+
+    /// Creates a run with a filter, if that takes at most half of the memory that is left for filters. The small runs
+    /// that follow, which a lookup meets first, then get one too. [NewRun#checkpoint] must not be used.
+    NewRun createFiltered(long maxKeys) throws IOException {
+        long number = nextNumber();
+        var file = disk.open(file(number), OpenMode.CREATE_NEW);
+        long bytes = RunFilter.bytesFor(maxKeys);
+        if (2 * bytes > limits.filterBytes() - usedFilterBytes.get()) {
+            return new NewRun(number, file, null);
+        }
+        usedFilterBytes.addAndGet(bytes);
+        return new NewRun(number, file, new RunFilter(maxKeys));
+    }
+
+    void releaseFilter(@Nullable RunFilter filter) {
+        if (filter != null) {
+            usedFilterBytes.addAndGet(-filter.bytes());
+        }
     }
 
     /// A run that is being written. Closing it deletes the file unless [#finish] has returned a run.
     final class NewRun implements Closeable {
         private final long number;
         private final DiskFile file;
+        private final @Nullable RunFilter filter;
         private RunWriter writer;
         private boolean closed;
 
-        private NewRun(long number, DiskFile file) {
+        private NewRun(long number, DiskFile file, @Nullable RunFilter filter) {
+            this.filter = filter;
             this.number = number;
             this.file = file;
-            this.writer = new RunWriter(file, limits.blockBytes());
+            this.writer = new RunWriter(file, limits.blockBytes(), filter);
         }
 
         private NewRun(Run existing) throws IOException {
             this.number = existing.number();
             this.file = existing.file();
+            this.filter = null;
             this.writer = RunWriter.appendingTo(existing, file, limits.blockBytes());
         }
 
@@ -270,13 +293,14 @@ public final class IndexDirectory {
             if (root == null) {
                 throw markDamaged(file.path(), footer.root().offset());
             }
-            return new Run(IndexDirectory.this, number, file, footer, root);
+            return new Run(IndexDirectory.this, number, file, footer, root, filter);
         }
 
         /// Closes the file but leaves it for the next start to delete, because a failed member writes nothing.
         void abandon() throws IOException {
             if (!closed) {
                 closed = true;
+                releaseFilter(filter);
                 file.close();
             }
         }
@@ -285,6 +309,7 @@ public final class IndexDirectory {
         public void close() throws IOException {
             if (!closed) {
                 closed = true;
+                releaseFilter(filter);
                 try (file) {
                     delete(number);
                 }

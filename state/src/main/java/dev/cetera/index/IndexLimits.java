@@ -35,6 +35,11 @@ public record IndexLimits(
         return MEM_TABLES * memTableBytes + cacheBytes;
     }
 
+    /// Returns the part of the cache that [RunFilter]s may use.
+    long filterBytes() {
+        return cacheBytes / 8;
+    }
+
     /// Returns the heap in which a [BulkLoad] sorts entries.
     long sortBytes() {
         return 2 * MEM_TABLES * memTableBytes;

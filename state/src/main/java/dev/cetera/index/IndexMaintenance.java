@@ -168,7 +168,8 @@ public final class IndexMaintenance {
         if (roots.isEmpty() || runs.runs().size() >= Checkpoint.MAX_RUNS) {
             return false;
         }
-        try (var output = directory.create()) {
+        long maxKeys = roots.stream().mapToLong(MemTable.Root::maxKeys).sum();
+        try (var output = directory.createFiltered(maxKeys)) {
             var _ = new Merge(roots, output, runs.purgedRevision()).step(Long.MAX_VALUE);
             replace(
                     List.of(),
@@ -240,7 +241,7 @@ public final class IndexMaintenance {
         }
         if (count > 0) {
             var inputs = List.copyOf(idleRuns.subList(0, count));
-            var output = directory.create();
+            var output = directory.createFiltered(entries(inputs));
             jobs.push(new MergeJob(inputs, output, new Merge(inputs, output, runs.purgedRevision()), obsoleteEntries));
         }
     }

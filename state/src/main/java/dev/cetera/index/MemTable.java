@@ -133,6 +133,11 @@ final class MemTable {
             this.minRevision = minRevision;
         }
 
+        /// Returns an upper bound on the number of keys.
+        long maxKeys() {
+            return bytes / ENTRY_BYTES;
+        }
+
         @Override
         public long minRevision() {
             return minRevision;

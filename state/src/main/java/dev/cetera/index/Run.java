@@ -34,8 +34,12 @@ final class Run implements Layer {
     private final Block root;
     private final AtomicInteger refCount = new AtomicInteger(1);
 
+    /// Dropped with the file, because the cache may refer to this run for longer.
+    private volatile @Nullable RunFilter filter;
+
     /// Takes ownership of the file. The run starts with a reference count of one.
-    Run(IndexDirectory directory, long number, DiskFile file, Footer footer, Block root) {
+    Run(IndexDirectory directory, long number, DiskFile file, Footer footer, Block root, @Nullable RunFilter filter) {
+        this.filter = filter;
         this.directory = directory;
         this.number = number;
         this.file = file;
@@ -170,6 +174,9 @@ final class Run implements Layer {
 
     @Override
     public @Nullable KeyVersion floor(byte[] key, long main, int sub) throws IOException {
+        if (filter instanceof RunFilter keys && !keys.mayContain(BloomFilter.hash(key))) {
+            return null;
+        }
         var block = searchableBlock(root, key);
         while (!block.isLeaf()) {
             var child = block.childIfMayContain(block.childFor(key, main, sub), key);
@@ -247,6 +254,8 @@ final class Run implements Layer {
 
     void release() {
         if (refCount.decrementAndGet() == 0) {
+            directory.releaseFilter(filter);
+            filter = null;
             try {
                 file.close();
             } catch (IOException e) {

@@ -35,6 +35,7 @@ final class RunWriter {
 
     private final DiskFile file;
     private final int blockBytes;
+    private final @Nullable RunFilter runFilter;
     private final List<Level> levels = new ArrayList<>(List.of(new Level(Block.LEAF)));
     private ByteWriter buffer = new ByteWriter();
     private final ByteWriter body = new ByteWriter();
@@ -51,7 +52,8 @@ final class RunWriter {
     private long writtenBytes;
     private long syncedBytes;
 
-    RunWriter(DiskFile file, int blockBytes) {
+    RunWriter(DiskFile file, int blockBytes, @Nullable RunFilter runFilter) {
+        this.runFilter = runFilter;
         this.file = file;
         this.blockBytes = blockBytes;
     }
@@ -59,7 +61,7 @@ final class RunWriter {
     /// Returns a writer that appends to the file of a run. It reopens the last block of each level, whose stored form
     /// stays in the file unused, so the run is intact up to its footer whatever happens to the writer.
     static RunWriter appendingTo(Run run, DiskFile file, int blockBytes) throws IOException {
-        var writer = new RunWriter(file, blockBytes);
+        var writer = new RunWriter(file, blockBytes, null);
         writer.writtenBytes = run.fileBytes();
         writer.syncedBytes = writer.writtenBytes;
         var path = run.lastPath();
@@ -112,6 +114,9 @@ final class RunWriter {
                 hashes = Arrays.copyOf(hashes, 2 * hashCount);
             }
             hashes[hashCount++] = BloomFilter.hash(loadedKey.bytes());
+            if (runFilter != null) {
+                runFilter.add(hashes[hashCount - 1]);
+            }
         }
         int delta = version.liveKeyDelta();
         leaf.builder.add(key, body, delta, (long) delta * key.length(), version.main(), version.main());
