@@ -117,8 +117,7 @@ final class MemberServer {
                 new ClientPort(config, release, metrics, eventLoops, listeners, sockets, limits.maxMessageBytes());
         clientListener = clients;
         SettingsLogger.logSummary(config, release.get());
-        var access =
-                new NodeFactory.PeerAccess(peers.transport(), peers.clientListener(), release);
+        var access = new NodeFactory.PeerAccess(peers.transport(), peers.clientListener(), release);
         var running = factory.start(config, metrics, access, onFatal);
         member = running;
         var node = running.node();

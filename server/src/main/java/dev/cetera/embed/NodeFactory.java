@@ -21,8 +21,7 @@ import java.util.function.Consumer;
 @FunctionalInterface
 public interface NodeFactory {
     /// A member's peer transport and client, and the release that it presents to its peers.
-    record PeerAccess(
-            RaftTransport transport, PeerClient peerClient, PresentedRelease release) {}
+    record PeerAccess(RaftTransport transport, PeerClient peerClient, PresentedRelease release) {}
 
     /// A member that has been started.
     interface RunningMember {

@@ -267,8 +267,8 @@ public final class MuxListener implements AutoCloseable {
             ListenerContext context,
             DeferredRegistry services) {
         long minPingNanos = keepAlive.minTimeNanos() > 0 ? keepAlive.minTimeNanos() : DEFAULT_MIN_PING_INTERVAL_NANOS;
-        var credentials = InternalNettyServerCredentials.create(
-                ProtocolDetector.negotiator(context, address, minPingNanos));
+        var credentials =
+                InternalNettyServerCredentials.create(ProtocolDetector.negotiator(context, address, minPingNanos));
         var channelFactory = new ReflectiveChannelFactory<ServerChannel>(eventLoops.channelType(address.socket()));
         var builder = NettyServerBuilder.forAddress(address.socket(), credentials)
                 .bossEventLoopGroup(eventLoops.acceptors())

@@ -59,10 +59,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     }
 
     /// Returns a replacement for gRPC's protocol negotiator.
-    static ProtocolNegotiator negotiator(
-            ListenerContext context,
-            MuxListener.Address address,
-            long minPingNanos) {
+    static ProtocolNegotiator negotiator(ListenerContext context, MuxListener.Address address, long minPingNanos) {
         var plaintext = InternalProtocolNegotiators.serverPlaintext();
         return new ProtocolNegotiator() {
             @Override
@@ -77,11 +74,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
                         context,
                         Protocols.HTTP_1_AND_2,
                         session -> new ProtocolDetector(
-                                grpcHandler,
-                                context,
-                                session,
-                                address.options().protocols(),
-                                minPingNanos));
+                                grpcHandler, context, session, address.options().protocols(), minPingNanos));
             }
 
             @Override

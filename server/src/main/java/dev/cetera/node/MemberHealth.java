@@ -65,7 +65,9 @@ public final class MemberHealth {
         await(
                 () -> check.test(current.probes()) ? current.probes().service() : Verdict.FAIL,
                 serves -> await(
-                        () -> serves && check.test(current.probes()) ? current.probes().durability() : Verdict.FAIL,
+                        () -> serves && check.test(current.probes())
+                                ? current.probes().durability()
+                                : Verdict.FAIL,
                         onResult));
     }
 
@@ -73,7 +75,9 @@ public final class MemberHealth {
     public void awaitHealthy(Consumer<Boolean> onResult) {
         long deadlineNanos = time.nanos() + requestTimeoutNanos;
         await(
-                () -> current.probes().isHealthy() || time.nanos() - deadlineNanos >= 0 ? Verdict.PASS : Verdict.PENDING,
+                () -> current.probes().isHealthy() || time.nanos() - deadlineNanos >= 0
+                        ? Verdict.PASS
+                        : Verdict.PENDING,
                 _ -> probe(Probes::isHealthy, onResult));
     }
 

@@ -204,8 +204,8 @@ public final class IndexDirectory {
         return new NewRun(number, disk.open(file(number), OpenMode.CREATE_NEW), null);
     }
 
-    /// Creates a run with a filter, if that takes at most half of the memory that is left for filters. The small runs
-    /// that follow, which a lookup meets first, then get one too. [NewRun#checkpoint] must not be used.
+    /// Creates a run with a filter, if that takes at most half of the memory that is left for filters. The small
+    /// runs that follow, which a lookup meets first, then get one too. [NewRun#checkpoint] must not be used.
     NewRun createFiltered(long maxKeys) throws IOException {
         long number = nextNumber();
         var file = disk.open(file(number), OpenMode.CREATE_NEW);

@@ -174,7 +174,8 @@ final class Run implements Layer {
 
     @Override
     public @Nullable KeyVersion floor(byte[] key, long main, int sub) throws IOException {
-        if (filter instanceof RunFilter keys && !keys.mayContain(BloomFilter.hash(key))) {
+        var keys = filter;
+        if (keys != null && !keys.mayContain(BloomFilter.hash(key))) {
             return null;
         }
         var block = searchableBlock(root, key);

@@ -34,7 +34,8 @@ public final class IndexLoader {
     }
 
     /// Opens the index that the backend names, continues an interrupted rebuild, or starts one.
-    public static LoadedIndex open(Backend backend, IndexDirectory directory, IndexSettings settings) throws IOException {
+    public static LoadedIndex open(Backend backend, IndexDirectory directory, IndexSettings settings)
+            throws IOException {
         Annotation annotation;
         try (var snapshot = backend.snapshot()) {
             annotation = snapshot.verifyRows();

@@ -173,9 +173,7 @@ public final class View {
 
     private static KeyValue project(RangeQuery query, KeyVersion version, RecordReader reader)
             throws IOException, RecordReader.StaleViewException {
-        return query.projection() == RangeQuery.Projection.NUMBERS
-                ? numbersOf(version)
-                : reader.read(version);
+        return query.projection() == RangeQuery.Projection.NUMBERS ? numbersOf(version) : reader.read(version);
     }
 
     static KeyValue numbersOf(KeyVersion version) {

@@ -45,8 +45,8 @@ public final class DoubleBarrier {
         waiter = ownKey;
     }
 
-    /// The participant that completes the count puts the ready key even if it exists, because Go's wait for that event.
-    /// A ready key that is older than every participant remains from an earlier group.
+    /// The participant that completes the count puts the ready key even if it exists, because Go's wait for that
+    /// event. A ready key that is older than every participant remains from an earlier group.
     private void awaitAll(SessionDeadline deadline, long ownRevision) {
         var kv = session.client().kv();
         var entered = participantsUpTo(ownRevision).kvs();

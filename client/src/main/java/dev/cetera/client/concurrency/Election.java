@@ -118,7 +118,8 @@ public final class Election {
             return waiter.exists();
         }
 
-        /// Starts a transaction that requires [#isLeader] and that no candidate is ahead, as [Mutex.Held#guardedTxn].
+        /// Starts a transaction that requires [#isLeader] and that no candidate is ahead, as
+        /// [Mutex.Held#guardedTxn].
         public Txn guardedTxn() {
             return waiter.guardedTxn();
         }

@@ -92,18 +92,20 @@ public final class Mutex {
             return waiter.key();
         }
 
-        /// Returns the store's revision at the acquisition. A read at it sees the writes of all earlier holders.
+        /// Returns the store's revision at the acquisition. A read at it sees the writes of all earlier
+        /// holders.
         public long revision() {
             return waiter.acquiredRevision();
         }
 
-        /// Returns a transaction condition that holds while the lock's key exists, as `IsOwner` of etcd's Go client.
+        /// Returns a transaction condition that holds while the lock's key exists, as `IsOwner` of etcd's Go
+        /// client.
         public Compare isHeld() {
             return waiter.exists();
         }
 
-        /// Starts a transaction that requires [#isHeld] and, except for a read lock, that no key is ahead in the queue.
-        /// It thus fails if a restore has brought an earlier holder back. Needs etcd 3.3.
+        /// Starts a transaction that requires [#isHeld] and, except for a read lock, that no key is ahead in
+        /// the queue. It thus fails if a restore has brought an earlier holder back. Needs etcd 3.3.
         public Txn guardedTxn() {
             return waiter.guardedTxn();
         }

@@ -49,8 +49,8 @@ public final class PriorityQueue {
         }
     }
 
-    /// Also puts the priority's marker, which is outside the queue's prefix, if the user may. Go's producers detect a
-    /// concurrent item only by that key, and would overwrite it.
+    /// Also puts the priority's marker, which is outside the queue's prefix, if the user may. Go's producers detect
+    /// a concurrent item only by that key, and would overwrite it.
     private boolean insert(Op.Put item, int priority) {
         var ifMissing = Txn.when(Compare.missing(item.key()));
         var marker = Op.put(Key.of("__").plus(prefix).plus("%05d".formatted(priority)), Value.EMPTY);

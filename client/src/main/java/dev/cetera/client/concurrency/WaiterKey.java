@@ -132,7 +132,8 @@ final class WaiterKey {
         return Compare.createRevision(key).equalTo(createRevision);
     }
 
-    /// Also requires that the key has no predecessor. A reader cannot, because the comparison fails for an empty range.
+    /// Also requires that the key has no predecessor. A reader cannot, because the comparison fails for an empty
+    /// range.
     Txn guardedTxn() {
         var isFirst = Compare.createRevision(blockingKeys).greaterThan(createRevision - 1);
         return blockingKeys.contains(key) ? Txn.when(exists(), isFirst) : Txn.when(exists());

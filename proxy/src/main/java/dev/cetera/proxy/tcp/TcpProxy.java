@@ -195,8 +195,8 @@ public final class TcpProxy implements AutoCloseable {
             return true;
         }
 
-        /// Recognizes a starting member, which has processed nothing: it holds a TLS or HTTP/2 handshake. Earlier
-        /// builds close such a connection, and send the [StartupResponse] on others.
+        /// Recognizes a starting member, which has processed nothing: it holds a TLS or HTTP/2 handshake.
+        /// Earlier builds close such a connection, and send the [StartupResponse] on others.
         private final class FirstResponseHandler extends ChannelInboundHandlerAdapter {
             private final PeerUrl url;
 

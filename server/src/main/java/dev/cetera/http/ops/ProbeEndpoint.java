@@ -125,7 +125,8 @@ final class ProbeEndpoint implements HttpRouter.Handler {
     private @Nullable String failureOf(Check check, @Nullable String readError) {
         return switch (check) {
             case DATA_CORRUPTION -> isCorrupt() ? "alarm activated: CORRUPT" : node.divergence();
-            case SERIALIZABLE_READ -> node.health().current().probes().liveness() == Assessment.Verdict.PASS ? null : readError;
+            case SERIALIZABLE_READ ->
+                node.health().current().probes().liveness() == Assessment.Verdict.PASS ? null : readError;
             case LINEARIZABLE_READ ->
                 readError == null && !servesClients.getAsBoolean() ? "the member is starting or stopping" : readError;
             case NON_LEARNER -> node.isLearner() ? "not supported for learner" : null;

@@ -15,9 +15,7 @@ final class ProbeReads {
 
     /// Reports null if the member is alive, and otherwise the error.
     static void serializable(Node node, Consumer<@Nullable String> onResult) {
-        node.health()
-                .probeLiveness(
-                        isAlive -> onResult.accept(isAlive ? null : describe(node, Refusal.TIMED_OUT)));
+        node.health().probeLiveness(isAlive -> onResult.accept(isAlive ? null : describe(node, Refusal.TIMED_OUT)));
     }
 
     /// Reports null if the member passes `check` and completes a linearizable read, and otherwise the error.

@@ -233,10 +233,16 @@ final class HealthMonitor {
         }
         cutLinks.forEach(peer -> faults.add("without a link to member " + MemberId.text(peer)));
         long leader = raft.status().leader();
-        var cluster = new HealthRules.Cluster(self, leader, !isCutOff && !isCommitBlocked,
+        var cluster = new HealthRules.Cluster(
+                self,
+                leader,
+                !isCutOff && !isCommitBlocked,
                 raft.confState().voters().stream().filter(id -> id != leader).toList(),
-                links.reports(), cutLinks, cutLinks.stream().anyMatch(links::wasLeaderCut));
-        var disks = new HealthRules.Disks(backend.commitTicks(), backend.stalledTicks(), entryWaitTicks(), reliability());
+                links.reports(),
+                cutLinks,
+                cutLinks.stream().anyMatch(links::wasLeaderCut));
+        var disks =
+                new HealthRules.Disks(backend.commitTicks(), backend.stalledTicks(), entryWaitTicks(), reliability());
         return new Assessment(
                 HealthRules.judge(disks, cluster, thresholds),
                 hasStalledDisk(),
@@ -256,7 +262,8 @@ final class HealthMonitor {
         // A new leader renews no lease until it has applied the earlier entries.
         boolean canLead = isServing && hasPromptDisks && applyLagTicks <= 1 && isFitToLead;
         boolean isBlocked = raft.status().role() == Role.LEADER && isCommitBlocked(raft, stalledMembers());
-        long readyPeers = links.reports().values().stream().filter(HealthReport::isReady).count();
+        long readyPeers =
+                links.reports().values().stream().filter(HealthReport::isReady).count();
         return new HealthReport(
                 isServing,
                 canLead,

@@ -67,14 +67,17 @@ final class HealthRules {
     private static boolean isWithdrawnForDisk(Cluster cluster) {
         if (cluster.leader == cluster.self) {
             return !cluster.followers.isEmpty()
-                    && cluster.followers.stream().allMatch(id -> cluster.reports.get(id) instanceof HealthReport report && report.isReady());
+                    && cluster.followers.stream()
+                            .map(cluster.reports::get)
+                            .allMatch(report -> report != null && report.isReady());
         }
         return !isUnreliable(cluster, cluster.leader)
                 || cluster.followers.stream().noneMatch(id -> id > cluster.self && isUnreliable(cluster, id));
     }
 
     private static boolean isUnreliable(Cluster cluster, long peer) {
-        return cluster.reports.get(peer) instanceof HealthReport report && report.isUnreliable();
+        var report = cluster.reports.get(peer);
+        return report != null && report.isUnreliable();
     }
 
     /// Applies if only the leader reaches all voters, or if this member's campaigns could only disrupt an election.
@@ -90,7 +93,8 @@ final class HealthRules {
         boolean hasSpareLink = voters - cuts > voters / 2 + 1;
         var reporting = followers.stream().filter(leader.connected()::contains).toList();
         return reporting.stream().filter(id -> id != cluster.self).noneMatch(id -> {
-            if (cluster.reports.get(id) instanceof HealthReport report && report.reaches(id, reporting)) {
+            var report = cluster.reports.get(id);
+            if (report != null && report.reaches(id, reporting)) {
                 return report.canLead() && hasSpareLink; // it can succeed the leader
             }
             return id > cluster.self; // it is withdrawn instead

@@ -8,7 +8,8 @@ final class OverdueSyncs {
     private long syncTicks;
     private long idleTicks;
 
-    /// The ticks of the syncs that have followed each other without a pause, each in over a third of a request timeout.
+    /// The ticks of the syncs that have followed each other without a pause, each in over a third of a request
+    /// timeout.
     private long saturatedTicks;
 
     /// The consecutive overdue syncs, possibly including the pending one.
@@ -53,7 +54,8 @@ final class OverdueSyncs {
         return count >= 2 && totalTicks >= thresholds.hung();
     }
 
-    /// Returns whether a read of etcd would time out at this WAL: behind a backlog, it waits for three syncs or more.
+    /// Returns whether a read of etcd would time out at this WAL: behind a backlog, it waits for three syncs or
+    /// more.
     boolean isSaturated() {
         return isLasting() && saturatedTicks >= thresholds.hung();
     }

@@ -227,7 +227,9 @@ final class PeerLinks {
     }
 
     boolean anyReport(Predicate<HealthReport> test) {
-        return links.values().stream().flatMap(link -> Stream.ofNullable(freshReport(link))).anyMatch(test);
+        return links.values().stream()
+                .flatMap(link -> Stream.ofNullable(freshReport(link)))
+                .anyMatch(test);
     }
 
     /// Returns the peers from which this member receives messages.

@@ -3,8 +3,8 @@ package dev.cetera.rpc.call;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.cetera.api.Refusal;
-import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.apply.ResponseOutline;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
@@ -113,7 +113,9 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
                         callback -> startWithAdmission(
                                 parsed,
                                 result -> operation.start(
-                                        node.asCaller(request.caller(), ClientConnection.origin(call)), parsed, offApplier(parsed, result)),
+                                        node.asCaller(request.caller(), ClientConnection.origin(call)),
+                                        parsed,
+                                        offApplier(parsed, result)),
                                 callback),
                         LoggingCallback.of(request, node.slowCallNanos(), this));
                 if (refusal != null) {
@@ -128,7 +130,9 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
 
         private Callback<A> offApplier(Q parsed, Callback<A> callback) {
             boolean isCommonWrite = parsed instanceof PutRequest || parsed instanceof TxnRequest;
-            return isCommonWrite && sink != null && !interceptor.needsApplyOrder() ? new EventLoopCallback<>(sink, callback) : callback;
+            return isCommonWrite && sink != null && !interceptor.needsApplyOrder()
+                    ? new EventLoopCallback<>(sink, callback)
+                    : callback;
         }
 
         @Override

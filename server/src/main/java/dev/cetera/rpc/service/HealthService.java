@@ -4,7 +4,6 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
 import dev.cetera.api.Refusal;
-import dev.cetera.node.Assessment;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.MetadataKeys;
 import dev.cetera.rpc.Redirection;

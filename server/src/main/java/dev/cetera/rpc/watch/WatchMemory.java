@@ -102,9 +102,9 @@ public final class WatchMemory {
         return !allowsResponse(Long.MAX_VALUE);
     }
 
-    /// Returns whether a response may be sent. Small ones may exceed the budget by up to a fifth, so that they do not
-    /// wait for the slow readers of larger ones. [Budget#EVENTS] covers that. All others have one limit, and so take
-    /// turns: slow readers would keep the usage between two limits.
+    /// Returns whether a response may be sent. Small ones may exceed the budget by up to a fifth, so that they do
+    /// not wait for the slow readers of larger ones. [Budget#EVENTS] covers that. All others have one limit, and so
+    /// take turns: slow readers would keep the usage between two limits.
     boolean allowsResponse(long bytes) {
         int percent = bytes <= UnsentBudget.SMALL_BYTES ? 120 : 100;
         long scaledBytes = eventBytes.get() * 100 / percent;

@@ -30,7 +30,13 @@ class HealthRulesTest {
             true,  280, 280,  0, FAIL,    FAIL,    PASS
             """)
     void probesWaitForAnOverdueDiskAndFailAtAHungOne(
-            boolean commits, long commit, long backend, long entries, Verdict liveness, Verdict service, Verdict durability) {
+            boolean commits,
+            long commit,
+            long backend,
+            long entries,
+            Verdict liveness,
+            Verdict service,
+            Verdict durability) {
         var cluster = new Cluster(2, 1, commits, List.of(2L, 3L), Map.of(), List.of(), false);
         assertThat(HealthRules.judge(new Disks(commit, backend, entries, Reliability.RELIABLE), cluster, DEFAULTS))
                 .isEqualTo(new Probes(liveness, service, durability, false));
@@ -57,16 +63,36 @@ class HealthRulesTest {
             5, '',  '',  25 35, false, 5,  ''
             """)
     void aWithdrawnMemberFailsHealthOnlyWhereEtcdWould(
-            int voters, String unreliable, String overloaded, String cuts, boolean wasLeaderCut, String unready, String unhealthy) {
+            int voters,
+            String unreliable,
+            String overloaded,
+            String cuts,
+            boolean wasLeaderCut,
+            String unready,
+            String unhealthy) {
         var members = LongStream.rangeClosed(1, voters).boxed().toList();
         for (long self : members) {
             var reports = new HashMap<Long, HealthReport>();
             for (long peer : reached(self, members, cuts)) {
                 boolean isUnreliable = has(unreliable + overloaded, peer);
                 var reached = reached(peer, members, cuts);
-                reports.put(peer, new HealthReport(true, !isUnreliable, false, !has(unready, peer), isUnreliable, unready.length() <= 1, reached, reached, List.of(), 600));
+                reports.put(
+                        peer,
+                        new HealthReport(
+                                true,
+                                !isUnreliable,
+                                false,
+                                !has(unready, peer),
+                                isUnreliable,
+                                unready.length() <= 1,
+                                reached,
+                                reached,
+                                List.of(),
+                                600));
             }
-            var cutLinks = members.stream().filter(id -> id != self && !reports.containsKey(id)).toList();
+            var cutLinks = members.stream()
+                    .filter(id -> id != self && !reports.containsKey(id))
+                    .toList();
             var reliability = has(unreliable, self) ? Reliability.UNRELIABLE : Reliability.RELIABLE;
             var probes = HealthRules.judge(
                     new Disks(0, 0, 0, has(overloaded, self) ? Reliability.OVERLOADED : reliability),
@@ -82,6 +108,8 @@ class HealthRulesTest {
     }
 
     private static List<Long> reached(long from, List<Long> members, String cuts) {
-        return members.stream().filter(to -> to != from && !cuts.contains(Math.min(from, to) + "" + Math.max(from, to))).toList();
+        return members.stream()
+                .filter(to -> to != from && !cuts.contains(Math.min(from, to) + "" + Math.max(from, to)))
+                .toList();
     }
 }

@@ -34,7 +34,15 @@ class OverdueSyncsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"12, 0, false", "23, 0, false", "25, 0, true", "25, 1, true", "25, 3, false", "60, 0, true", "60, 40, false"})
+    @CsvSource({
+        "12, 0, false",
+        "23, 0, false",
+        "25, 0, true",
+        "25, 1, true",
+        "25, 3, false",
+        "60, 0, true",
+        "60, 40, false"
+    })
     void onlyLongSyncsWithoutAPauseSaturateADisk(int syncTicks, int pauseTicks, boolean isSaturated) {
         var syncs = new OverdueSyncs(10, new Thresholds(100, 2, 6, 4, 8, 10, 50, 100, 70, 280));
         for (int tick = 0; tick < 400; tick++) {
