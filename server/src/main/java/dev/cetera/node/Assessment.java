@@ -19,7 +19,7 @@ public record Assessment(
         List<Long> unreliableMembers,
         List<Long> successors) {
     public static final Assessment HEALTHY = new Assessment(
-            new Probes(Verdict.PASS, Verdict.PASS, Verdict.PASS, false),
+            new Probes(Verdict.PASS, Verdict.PASS, Verdict.PASS, false, false),
             false,
             List.of(),
             List.of(),
@@ -42,7 +42,8 @@ public record Assessment(
     /// @param service whether a member of etcd would serve in its place
     /// @param durability whether it makes entries durable, and so counts towards the quorum
     /// @param isWithdrawn whether it has a fault that would stop writes if another member stopped
-    public record Probes(Verdict liveness, Verdict service, Verdict durability, boolean isWithdrawn) {
+    /// @param isBacklogged whether a read of etcd would take about a request timeout in its place
+    public record Probes(Verdict liveness, Verdict service, Verdict durability, boolean isWithdrawn, boolean isBacklogged) {
         /// Returns whether `/health` passes or waits.
         public boolean isHealthy() {
             return service != Verdict.FAIL && durability != Verdict.FAIL;

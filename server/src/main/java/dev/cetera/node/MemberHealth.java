@@ -71,11 +71,11 @@ public final class MemberHealth {
                         onResult));
     }
 
-    /// Probes the member's health, but first gives a failing member the request timeout to recover.
+    /// Probes the member's health, but first gives a failing or backlogged member the request timeout to recover.
     public void awaitHealthy(Consumer<Boolean> onResult) {
         long deadlineNanos = time.nanos() + requestTimeoutNanos;
         await(
-                () -> current.probes().isHealthy() || time.nanos() - deadlineNanos >= 0
+                () -> (current.probes().isHealthy() && !current.probes().isBacklogged()) || time.nanos() - deadlineNanos >= 0
                         ? Verdict.PASS
                         : Verdict.PENDING,
                 _ -> probe(Probes::isHealthy, onResult));

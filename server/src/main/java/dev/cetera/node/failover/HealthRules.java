@@ -15,7 +15,9 @@ final class HealthRules {
         RELIABLE,
         /// Too slow for an election or a write.
         UNRELIABLE,
-        /// Also too slow for etcd's probes, or full.
+        /// Also too slow for etcd's `endpoint health`.
+        BACKLOGGED,
+        /// Also too slow for etcd's `/health`, or full.
         OVERLOADED
     }
 
@@ -53,7 +55,7 @@ final class HealthRules {
                 verdict(disks.commitWait, thresholds.election(), thresholds.dead()),
                 fails ? Verdict.FAIL : verdict(disks.backendWait, thresholds.election(), thresholds.hung()),
                 verdict(disks.entryWait, thresholds.election(), thresholds.hung()),
-                forDisk || forLinks);
+                forDisk || forLinks, forDisk && disks.reliability == Reliability.BACKLOGGED);
     }
 
     private static Verdict verdict(long ticks, int overdueTicks, int failureTicks) {

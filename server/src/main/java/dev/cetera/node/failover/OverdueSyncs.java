@@ -8,9 +8,10 @@ final class OverdueSyncs {
     private long syncTicks;
     private long idleTicks;
 
-    /// The ticks of the syncs that have followed each other without a pause, each in over a third of a request
-    /// timeout.
-    private long saturatedTicks;
+    /// The ticks for which syncs have followed each other without a pause.
+    private long busyTicks;
+
+    private long lastSyncTicks;
 
     /// The consecutive overdue syncs, possibly including the pending one.
     private long count;
@@ -36,7 +37,8 @@ final class OverdueSyncs {
             elapsedTicks = 0;
         }
         // A follower that has dropped entries is idle until the next heartbeat.
-        saturatedTicks = idleTicks > 2 || (hasCompleted && 3 * syncTicks <= thresholds.hung()) ? 0 : saturatedTicks + 1;
+        busyTicks = idleTicks > 2 ? 0 : busyTicks + 1;
+        lastSyncTicks = hasCompleted ? syncTicks : lastSyncTicks;
         if (hasCompleted || !isPending) {
             syncTicks = 0;
         }
@@ -54,9 +56,8 @@ final class OverdueSyncs {
         return count >= 2 && totalTicks >= thresholds.hung();
     }
 
-    /// Returns whether a read of etcd would time out at this WAL: behind a backlog, it waits for three syncs or
-    /// more.
-    boolean isSaturated() {
-        return isLasting() && saturatedTicks >= thresholds.hung();
+    /// Returns whether the disk is also never idle, and so many of its syncs exceed the request timeout.
+    boolean isSaturated(int syncs) {
+        return isLasting() && busyTicks >= thresholds.hung() && syncs * lastSyncTicks > thresholds.hung();
     }
 }

@@ -80,6 +80,30 @@ class HealthTest {
                 .allMatch(member -> of(member).stalledMembers().isEmpty());
     }
 
+    /// `etcdctl endpoint health` gives up after 5 s.
+    @ParameterizedTest
+    @CsvSource({"12, true", "20, false"})
+    void aBackloggedFollowerDelaysTheReadOfEndpointHealth(int syncTicks, boolean isInTime) throws Exception {
+        var slow = followers.getFirst();
+        var reads = new ArrayList<Boolean>();
+        slow.stalledStages.addAll(Set.of(Stage.WAL, Stage.BOLT));
+        for (int tick = 1; tick <= 250; tick++) {
+            leader.put("key", "value");
+            cluster.advanceTime(100);
+            if (tick % syncTicks == 0) {
+                slow.engine().runBatch(Stage.WAL);
+            }
+            if (tick == 150) {
+                slow.state().health().awaitHealthy(reads::add);
+            } else if (tick == 200) {
+                assertThat(reads).hasSize(isInTime ? 1 : 0);
+            }
+            assertThat(of(slow).probes().isHealthy()).isTrue();
+        }
+        assertThat(reads).containsExactly(true);
+        assertThat(of(slow).probes().isReady()).isFalse();
+    }
+
     @Test
     void slowDisksOnAllMembersKeepTheLeaderReady() throws Exception {
         long term = leader.state().status().term();

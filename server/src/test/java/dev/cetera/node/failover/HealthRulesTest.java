@@ -39,7 +39,7 @@ class HealthRulesTest {
             Verdict durability) {
         var cluster = new Cluster(2, 1, commits, List.of(2L, 3L), Map.of(), List.of(), false);
         assertThat(HealthRules.judge(new Disks(commit, backend, entries, Reliability.RELIABLE), cluster, DEFAULTS))
-                .isEqualTo(new Probes(liveness, service, durability, false));
+                .isEqualTo(new Probes(liveness, service, durability, false, false));
     }
 
     @ParameterizedTest

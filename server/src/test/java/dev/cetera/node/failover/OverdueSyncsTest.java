@@ -48,7 +48,7 @@ class OverdueSyncsTest {
         for (int tick = 0; tick < 400; tick++) {
             int period = syncTicks + pauseTicks;
             syncs.tick(tick % period < syncTicks, tick % period == syncTicks % period);
-            assertThat(syncs.isSaturated() && tick >= 200).isEqualTo(isSaturated && tick >= 200);
+            assertThat(syncs.isSaturated(3) && tick >= 200).isEqualTo(isSaturated && tick >= 200);
         }
     }
 }
