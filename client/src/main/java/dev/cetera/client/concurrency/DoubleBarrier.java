@@ -46,7 +46,7 @@ public final class DoubleBarrier {
     }
 
     /// The participant that completes the count puts the ready key even if it exists, because Go's wait for that
-    /// event. A ready key that is older than every participant remains from an earlier group.
+    /// event. A ready key that is older than the own key remains from an earlier group.
     private void awaitAll(SessionDeadline deadline, long ownRevision) {
         var kv = session.client().kv();
         var entered = participantsUpTo(ownRevision).kvs();
@@ -54,9 +54,8 @@ public final class DoubleBarrier {
             kv.put(readyKey, Value.EMPTY);
             return;
         }
-        long firstEntry = entered.isEmpty() ? ownRevision : entered.get(0).createRevision();
         var ready = kv.get(readyKey);
-        while (ready.kvs().stream().noneMatch(key -> key.modRevision() > firstEntry)) {
+        while (ready.kvs().stream().noneMatch(key -> key.modRevision() > ownRevision)) {
             new KeyWaits(deadline)
                     .awaitPut(KeyRange.of(readyKey), ready.header().revision());
             ready = kv.get(readyKey);

@@ -322,6 +322,18 @@ class RecipesTest extends SharedMemberFixture {
     }
 
     @Test
+    void theRestOfAnEarlierGroupDoesNotOpenADoubleBarrier() throws Exception {
+        try (var session = Session.open(client, TTL)) {
+            client.kv().put("d/waiters/earlier", "");
+            client.kv().put("d/ready", "");
+            var second = CompletableFuture.runAsync(() -> new DoubleBarrier(session, "d", 3).enter());
+            assertThatThrownBy(() -> second.get(500, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
+            new DoubleBarrier(session, "d", 3).enter();
+            second.get(30, TimeUnit.SECONDS);
+        }
+    }
+
+    @Test
     void doubleBarrierWaiterFailsWhenItsSessionIsLost() {
         var session = Session.open(client, TTL);
         var pending = CompletableFuture.runAsync(() -> new DoubleBarrier(session, "d", 2).enter());
