@@ -13,12 +13,12 @@ import java.util.Optional;
 ///
 /// A process that pauses for longer than its lease's TTL briefly believes that it holds a lock that another process has
 /// acquired. Only the protected resource can detect this. Pass it the [Held#fencingToken] and have it reject tokens
-/// lower than the highest it has seen, or make writes conditional on [Held#isHeld].
+/// lower than the highest it has seen, or write with [Held#guardedTxn].
 ///
 /// ```java
 /// try (var session = Session.open(client, Duration.ofSeconds(10));
 ///         var held = new Mutex(session, "locks/report").lock()) {
-///     kv.commit(Txn.when(held.isHeld()).then(Op.put("report", "done")));
+///     kv.commit(held.guardedTxn().then(Op.put("report", "done")));
 /// }
 /// ```
 public final class Mutex {
