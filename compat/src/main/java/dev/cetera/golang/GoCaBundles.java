@@ -86,11 +86,11 @@ public final class GoCaBundles {
     }
 
     /// Returns a client context of [TlsContexts]. Without `caFile` it also trusts the system's CAs, unless the JVM
-    /// was given a trust store.
+    /// was given a trust store and neither variable is set.
     public static SSLContext context(
             @Nullable Path caFile, @Nullable Path certFile, @Nullable Path keyFile, Checks checks, String serverName) {
-        boolean usesSystem =
-                caFile == null && checks == Checks.ALL && System.getProperty("javax.net.ssl.trustStore") == null;
+        boolean hasVariable = System.getenv("SSL_CERT_FILE") != null || System.getenv("SSL_CERT_DIR") != null;
+        boolean usesSystem = caFile == null && checks == Checks.ALL && (hasVariable || System.getProperty("javax.net.ssl.trustStore") == null);
         return TlsContexts.context(
                 caFile, usesSystem ? certificates(System.getenv()) : List.of(), certFile, keyFile, checks, serverName);
     }
