@@ -1,6 +1,7 @@
 package dev.cetera.proxy.grpc;
 
 import dev.cetera.heap.HeapPlan;
+import dev.cetera.memory.RefusalLog;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
@@ -15,6 +16,7 @@ final class TransferQueue {
     private static final long LIMIT =
             Math.max(1, HeapPlan.CURRENT.bytes(HeapPlan.Budget.PROXY_RESPONSE) / TRANSFER_BYTES);
 
+    private final RefusalLog waits = new RefusalLog("transfers", "", System::nanoTime);
     private final Set<Object> running = new HashSet<>();
     private final SequencedMap<Object, Runnable> waiting = new LinkedHashMap<>();
 
@@ -22,6 +24,9 @@ final class TransferQueue {
     synchronized void add(Object transfer, Runnable start) {
         waiting.put(transfer, start);
         startNext();
+        if (hasWaiters()) {
+            waits.record(_ -> "a range stream or snapshot waits behind " + LIMIT + " others; raise -Xmx");
+        }
     }
 
     synchronized void remove(Object transfer) {
