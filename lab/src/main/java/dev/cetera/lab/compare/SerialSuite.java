@@ -11,7 +11,7 @@ final class SerialSuite {
     private static final List<String> SINGLE_THREADS = List.of("apply", "bolt", "member", "raft", "wal", "watch");
     private static final int CONNECTIONS = 10;
     private static final int CLIENTS = 1_000;
-    private static final int WARM_UP_WRITES = 200_000;
+    private static final int WARM_UP_WRITES = 400_000;
     private static final int MEASURED_WRITES = 100_000;
     private static final int SINGLE_CLIENT_PUTS = 2_000;
 
@@ -56,6 +56,8 @@ final class SerialSuite {
         if (run.isEtcd()) {
             return; // Go's threads have no fixed tasks
         }
+        long compilerNanos = after.keySet().stream().filter(thread -> thread.contains(" Compiler")).mapToLong(thread -> after.getOrDefault(thread, 0L) - before.getOrDefault(thread, 0L)).sum();
+        run.record(name + ", compilers, µs", Math.max(0, compilerNanos) / 1e3 / writes.operations());
         double busiest = 0;
         for (var thread : SINGLE_THREADS) {
             double micros = (after.getOrDefault(thread, 0L) - before.getOrDefault(thread, 0L)) / 1e3 / writes.operations();
