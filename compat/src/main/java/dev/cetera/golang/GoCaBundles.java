@@ -90,7 +90,9 @@ public final class GoCaBundles {
     public static SSLContext context(
             @Nullable Path caFile, @Nullable Path certFile, @Nullable Path keyFile, Checks checks, String serverName) {
         boolean hasVariable = System.getenv("SSL_CERT_FILE") != null || System.getenv("SSL_CERT_DIR") != null;
-        boolean usesSystem = caFile == null && checks == Checks.ALL && (hasVariable || System.getProperty("javax.net.ssl.trustStore") == null);
+        boolean usesSystem = caFile == null
+                && checks == Checks.ALL
+                && (hasVariable || System.getProperty("javax.net.ssl.trustStore") == null);
         return TlsContexts.context(
                 caFile, usesSystem ? certificates(System.getenv()) : List.of(), certFile, keyFile, checks, serverName);
     }

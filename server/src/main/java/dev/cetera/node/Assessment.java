@@ -43,7 +43,8 @@ public record Assessment(
     /// @param durability whether it makes entries durable, and so counts towards the quorum
     /// @param isWithdrawn whether it has a fault that would stop writes if another member stopped
     /// @param isBacklogged whether a read of etcd would take about a request timeout in its place
-    public record Probes(Verdict liveness, Verdict service, Verdict durability, boolean isWithdrawn, boolean isBacklogged) {
+    public record Probes(
+            Verdict liveness, Verdict service, Verdict durability, boolean isWithdrawn, boolean isBacklogged) {
         /// Returns whether `/health` passes or waits.
         public boolean isHealthy() {
             return service != Verdict.FAIL && durability != Verdict.FAIL;

@@ -75,7 +75,8 @@ public final class MemberHealth {
     public void awaitHealthy(Consumer<Boolean> onResult) {
         long deadlineNanos = time.nanos() + requestTimeoutNanos;
         await(
-                () -> (current.probes().isHealthy() && !current.probes().isBacklogged()) || time.nanos() - deadlineNanos >= 0
+                () -> (current.probes().isHealthy() && !current.probes().isBacklogged())
+                                || time.nanos() - deadlineNanos >= 0
                         ? Verdict.PASS
                         : Verdict.PENDING,
                 _ -> probe(Probes::isHealthy, onResult));

@@ -23,7 +23,9 @@ final class SerialSuite {
             measure(run, load, leader, "overwrite", "put");
             measure(run, load, leader, "update", "Kubernetes' write");
             run.record("anonymous memory, MB", run.unreclaimableMegabytes());
-            run.record("one client's put, ms", 1000 / load.run("put", 1, run.scaled(SINGLE_CLIENT_PUTS), 0).perSecond());
+            run.record(
+                    "one client's put, ms",
+                    1000 / load.run("put", 1, run.scaled(SINGLE_CLIENT_PUTS), 0).perSecond());
         }
     }
 
@@ -56,11 +58,15 @@ final class SerialSuite {
         if (run.isEtcd()) {
             return; // Go's threads have no fixed tasks
         }
-        long compilerNanos = after.keySet().stream().filter(thread -> thread.contains(" Compiler")).mapToLong(thread -> after.getOrDefault(thread, 0L) - before.getOrDefault(thread, 0L)).sum();
+        long compilerNanos = after.keySet().stream()
+                .filter(thread -> thread.contains(" Compiler"))
+                .mapToLong(thread -> after.getOrDefault(thread, 0L) - before.getOrDefault(thread, 0L))
+                .sum();
         run.record(name + ", compilers, µs", Math.max(0, compilerNanos) / 1e3 / writes.operations());
         double busiest = 0;
         for (var thread : SINGLE_THREADS) {
-            double micros = (after.getOrDefault(thread, 0L) - before.getOrDefault(thread, 0L)) / 1e3 / writes.operations();
+            double micros =
+                    (after.getOrDefault(thread, 0L) - before.getOrDefault(thread, 0L)) / 1e3 / writes.operations();
             run.record(name + ", thread " + thread + ", µs", micros);
             busiest = Math.max(busiest, micros);
         }

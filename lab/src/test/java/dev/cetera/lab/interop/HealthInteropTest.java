@@ -41,7 +41,8 @@ class HealthInteropTest {
     @RegisterExtension
     final TestScope scope = new TestScope();
 
-    private final HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final HttpClient http =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     @AfterEach
     void closeClient() {
@@ -49,8 +50,11 @@ class HealthInteropTest {
     }
 
     private Cluster start(String name) throws Exception {
-        var program = name.equals("etcd") ? Program.etcd("3.7") : Program.underTest().withFlags("--initial-cluster-release=3.7");
-        return scope.closing(Cluster.of(Files.createDirectory(scope.directory().resolve(name)), 3)).start(List.of(program, program, program));
+        var program = name.equals("etcd")
+                ? Program.etcd("3.7")
+                : Program.underTest().withFlags("--initial-cluster-release=3.7");
+        return scope.closing(Cluster.of(Files.createDirectory(scope.directory().resolve(name)), 3))
+                .start(List.of(program, program, program));
     }
 
     @ParameterizedTest
@@ -59,7 +63,11 @@ class HealthInteropTest {
         var cluster = start(program);
         var changed = cluster.membersExcept(cluster.leader()).getFirst();
         changed.kill();
-        changed.start(changed.program(), "--listen-peer-urls=http://127.0.0.1:0", "--heartbeat-interval=1000", "--election-timeout=10000");
+        changed.start(
+                changed.program(),
+                "--listen-peer-urls=http://127.0.0.1:0",
+                "--heartbeat-interval=1000",
+                "--election-timeout=10000");
 
         var probes = new ArrayList<CompletableFuture<Boolean>>();
         for (var member : cluster.members()) {
@@ -111,7 +119,8 @@ class HealthInteropTest {
                 for (var member : members.subList(0, slowMembers)) {
                     delays.add(SyncDelay.start(cluster, member, Duration.ofNanos(disk.syncNanos)));
                 }
-                var puts = repeat(0, 45_000, load == Load.STEADY ? 200 : 5_000, () -> succeeds(ofHealthKey(leader, "put")));
+                var puts = repeat(
+                        0, 45_000, load == Load.STEADY ? 200 : 5_000, () -> succeeds(ofHealthKey(leader, "put")));
                 var probes = new ArrayList<List<CompletableFuture<Boolean>>>();
                 var reads = new ArrayList<List<CompletableFuture<Boolean>>>();
                 for (var member : members) {
@@ -119,9 +128,13 @@ class HealthInteropTest {
                     reads.add(repeat(20_000, 36_000, 2_000, () -> succeeds(ofHealthKey(member, "range"))));
                 }
                 boolean isAccepted = EtcdHealth.acceptsWal(disk, load);
-                assertThat(eachMostlySucceeds(probes)).as("/health of " + program).isEqualTo(isAccepted);
+                assertThat(eachMostlySucceeds(probes))
+                        .as("/health of " + program)
+                        .isEqualTo(isAccepted);
                 if (isAccepted) {
-                    assertThat(eachMostlySucceeds(reads)).as("the key health at " + program).isTrue();
+                    assertThat(eachMostlySucceeds(reads))
+                            .as("the key health at " + program)
+                            .isTrue();
                 }
                 puts.forEach(CompletableFuture::join);
             } finally {
@@ -132,13 +145,18 @@ class HealthInteropTest {
     }
 
     private static boolean eachMostlySucceeds(List<List<CompletableFuture<Boolean>>> callsByMember) {
-        return callsByMember.stream().allMatch(calls -> 2 * calls.stream().filter(CompletableFuture::join).count() > calls.size());
+        return callsByMember.stream()
+                .allMatch(calls ->
+                        2 * calls.stream().filter(CompletableFuture::join).count() > calls.size());
     }
 
     /// Schedules calls at a fixed rate, in milliseconds from now.
-    private static List<CompletableFuture<Boolean>> repeat(long from, long until, long interval, Supplier<CompletableFuture<Boolean>> call) {
+    private static List<CompletableFuture<Boolean>> repeat(
+            long from, long until, long interval, Supplier<CompletableFuture<Boolean>> call) {
         return LongStream.iterate(from, at -> at < until, at -> at + interval)
-                .mapToObj(at -> CompletableFuture.supplyAsync(call, CompletableFuture.delayedExecutor(at, TimeUnit.MILLISECONDS)).thenCompose(result -> result))
+                .mapToObj(at -> CompletableFuture.supplyAsync(
+                                call, CompletableFuture.delayedExecutor(at, TimeUnit.MILLISECONDS))
+                        .thenCompose(result -> result))
                 .toList();
     }
 
@@ -152,6 +170,7 @@ class HealthInteropTest {
     }
 
     private CompletableFuture<Boolean> succeeds(HttpRequest.Builder request) {
-        return http.sendAsync(request.build(), BodyHandlers.discarding()).handle((response, _) -> response != null && response.statusCode() == 200);
+        return http.sendAsync(request.build(), BodyHandlers.discarding())
+                .handle((response, _) -> response != null && response.statusCode() == 200);
     }
 }

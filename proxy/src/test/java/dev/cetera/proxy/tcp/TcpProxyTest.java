@@ -6,7 +6,6 @@ import dev.cetera.logs.LogLines;
 import dev.cetera.net.EventLoops;
 import dev.cetera.peer.client.PeerUrl;
 import dev.cetera.testkit.Await;
-import dev.cetera.version.StartupResponse;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -115,7 +114,8 @@ class TcpProxyTest {
     @ValueSource(strings = {"GET ", "PRI ", "\026\003\001\001"})
     void aConnectionToAStartingMemberOfAnEarlierBuildMovesToTheNextEndpoint(String text) throws Exception {
         var requestPrefix = text.getBytes(StandardCharsets.US_ASCII);
-        var response = "HTTP/1.1 503 Service Unavailable\r\nX-Cetera-Starting: 1\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+        var response =
+                "HTTP/1.1 503 Service Unavailable\r\nX-Cetera-Starting: 1\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
         try (var startingMember = listen();
                 var member = listen();
                 var gateway = gateway(startingMember.getLocalPort(), member.getLocalPort());

@@ -55,7 +55,8 @@ final class HealthRules {
                 verdict(disks.commitWait, thresholds.election(), thresholds.dead()),
                 fails ? Verdict.FAIL : verdict(disks.backendWait, thresholds.election(), thresholds.hung()),
                 verdict(disks.entryWait, thresholds.election(), thresholds.hung()),
-                forDisk || forLinks, forDisk && disks.reliability == Reliability.BACKLOGGED);
+                forDisk || forLinks,
+                forDisk && disks.reliability == Reliability.BACKLOGGED);
     }
 
     private static Verdict verdict(long ticks, int overdueTicks, int failureTicks) {

@@ -39,7 +39,9 @@ public record EtcdHealth(FaultState state) {
 
     /// Returns the voters that pass under this leader.
     private List<Integer> healthyUnder(int leader) {
-        var healthy = voters().filter(id -> acceptsDisks(id) && !isCut(leader, id)).boxed().toList();
+        var healthy = voters().filter(id -> acceptsDisks(id) && !isCut(leader, id))
+                .boxed()
+                .toList();
         return healthy.contains(leader) && healthy.size() > state.voters() / 2 ? healthy : List.of();
     }
 
@@ -52,7 +54,8 @@ public record EtcdHealth(FaultState state) {
     /// slow that about half of etcd's probes time out.
     List<Integer> healthyVoters() {
         boolean hasCut = voters().anyMatch(one -> voters().anyMatch(other -> isCut(one, other)));
-        boolean timesOutOften = state.load() == Load.STEADY && voters().anyMatch(id -> state.backend(id) == DiskCondition.SYNC_6_S);
+        boolean timesOutOften =
+                state.load() == Load.STEADY && voters().anyMatch(id -> state.backend(id) == DiskCondition.SYNC_6_S);
         boolean mayMove = state.wal(0) != DiskCondition.FAST
                 || state.backend(0) != DiskCondition.FAST
                 || IntStream.range(0, state.voters() + state.learners()).anyMatch(id -> isCut(0, id));

@@ -34,9 +34,9 @@ public final class FaultStates {
         for (var condition : DISK_FAULTS) {
             for (var members : List.of(List.of(1, 2), List.of(0, 1, 2))) {
                 combinations.add(members.stream()
-                    .<Fault>flatMap(member ->
-                            Stream.of(new FaultState.Wal(member, condition), new FaultState.Backend(member, condition)))
-                    .toList());
+                        .<Fault>flatMap(member -> Stream.of(
+                                new FaultState.Wal(member, condition), new FaultState.Backend(member, condition)))
+                        .toList());
             }
         }
         var states = new ArrayList<FaultState>();

@@ -120,11 +120,14 @@ public final class ReadinessSimulation {
             throw cluster.violation("all voters pass /health, and those of etcd would not");
         }
         for (int failures = 1; failures < FAILURE_THRESHOLD && etcd.keepsWrites(); failures++) {
-            var failing = voters.stream().filter(host -> !healthy.contains(host)).toList();
+            var failing =
+                    voters.stream().filter(host -> !healthy.contains(host)).toList();
             healthy.addAll(passing(failing, PROBE_TIMEOUT, node -> probe(node, "/health")));
         }
         if (etcd.keepsWrites() && healthy.size() < voters.size() && commitsSteadily()) {
-            voters.stream().filter(host -> host.isUp() && !healthy.contains(host)).forEach(Host::kill);
+            voters.stream()
+                    .filter(host -> host.isUp() && !healthy.contains(host))
+                    .forEach(Host::kill);
             if (passing(healthy, REQUEST_TIMEOUT, ReadinessSimulation::put).isEmpty()) {
                 throw cluster.violation("only " + healthy + " pass /health, and a restart of the others stops writes");
             }
