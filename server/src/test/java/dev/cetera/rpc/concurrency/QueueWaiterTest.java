@@ -55,7 +55,7 @@ final class QueueWaiterTest {
                         pendingTxns.add(new PendingTxn(request, responseObserver));
                     }
 
-                    /// The key that was created at revision 5 is the owner from revision 9 on.
+                    // The key that was created at revision 5 is the owner from revision 9 on.
                     @Override
                     public void range(RangeRequest request, StreamObserver<RangeResponse> responseObserver) {
                         responseObserver.onNext(
