@@ -45,6 +45,11 @@ final class PosixSpawn {
 
     private PosixSpawn() {}
 
+    /// The JVM installs no handler for a signal that is ignored.
+    static void stopIgnoringInterrupts() {
+        call("signal", SIGINT, SIG_DFL);
+    }
+
     /// Starts a process that reads `/dev/null`, and returns its ID. All strings are [RawText].
     ///
     /// @param descriptors those that it inherits besides standard output and standard error

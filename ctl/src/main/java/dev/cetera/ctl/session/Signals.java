@@ -85,6 +85,12 @@ public final class Signals implements AutoCloseable {
     ///
     /// @throws CanceledException if a signal has already arrived
     public static Signals withGracePeriod() {
+        // A script's background job ignores SIGINT. etcdctl handles it nevertheless, as it does SIGTERM.
+        var onTerminate = JVM_HANDLERS.get("TERM");
+        if (onTerminate != null && String.valueOf(JVM_HANDLERS.get("INT")).equals("SIG_IGN")) {
+            PosixSpawn.stopIgnoringInterrupts();
+            JVM_HANDLERS.put("INT", onTerminate);
+        }
         return onSignal(() -> {});
     }
 

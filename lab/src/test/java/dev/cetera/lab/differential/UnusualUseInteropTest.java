@@ -101,12 +101,29 @@ class UnusualUseInteropTest {
         assertThat(probeAndHalfClose(tlsPort, "TLSv1.2"))
                 .contains("TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", "etcdserver");
         assertSnapshotIsSavedAndRestored(isCetera, tlsPort);
+        assertSigintEndsABackgroundLock(isCetera, member);
         try (var connection = new RawConnection(member)) {
             assertRepeatedCallsWriteOnlyChanges(connection);
             assertKeepAliveIsRefusedWithoutLeader(member, connection);
         }
         Signals.send("INT", member.pid());
         Await.await("SIGINT stops the member", Cluster.WAIT_TIMEOUT, () -> !member.isAlive());
+    }
+
+    private static void assertSigintEndsABackgroundLock(boolean isCetera, Member member) throws Exception {
+        var tool = isCetera ? Program.repository().resolve("bin/ceteractl") : ReferencePrograms.path("etcdctl-3.7", "etcdctl");
+        var lock = Program.named(tool.toString()).withFlags("--endpoints=" + member.endpoint(), "--dial-timeout=30s", "lock", "job");
+        var builder = new ProcessBuilder(ignoringSigint(lock).command());
+        builder.environment().putAll(ENVIRONMENT);
+        var process = builder.start();
+        try {
+            assertThat(process.inputReader(UTF_8).readLine()).startsWith("job/");
+            Signals.send("INT", process.pid());
+            assertThat(process.onExit()).succeedsWithin(Cluster.WAIT_TIMEOUT);
+            assertThat(process.exitValue()).isZero();
+        } finally {
+            process.destroyForcibly();
+        }
     }
 
     /// As a script's background job does.
