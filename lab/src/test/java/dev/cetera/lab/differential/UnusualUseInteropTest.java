@@ -111,8 +111,11 @@ class UnusualUseInteropTest {
     }
 
     private static void assertSigintEndsABackgroundLock(boolean isCetera, Member member) throws Exception {
-        var tool = isCetera ? Program.repository().resolve("bin/ceteractl") : ReferencePrograms.path("etcdctl-3.7", "etcdctl");
-        var lock = Program.named(tool.toString()).withFlags("--endpoints=" + member.endpoint(), "--dial-timeout=30s", "lock", "job");
+        var tool = isCetera
+                ? Program.repository().resolve("bin/ceteractl")
+                : ReferencePrograms.path("etcdctl-3.7", "etcdctl");
+        var lock = Program.named(tool.toString())
+                .withFlags("--endpoints=" + member.endpoint(), "--dial-timeout=30s", "lock", "job");
         var builder = new ProcessBuilder(ignoringSigint(lock).command());
         builder.environment().putAll(ENVIRONMENT);
         var process = builder.start();

@@ -12,6 +12,7 @@ import dev.cetera.lab.sim.readiness.EtcdHealth;
 import dev.cetera.lab.sim.readiness.FaultState.Load;
 import dev.cetera.lab.tier.Variants;
 import dev.cetera.testkit.TestScope;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -88,7 +89,7 @@ class HealthInteropTest {
         var alone = cluster.member(0);
         alone.launch(alone.program());
         cluster.eventually("the port is open", () -> {
-            try (var socket = new Socket("127.0.0.1", alone.advertisedClientPort())) {
+            try (var socket = new Socket(InetAddress.getLoopbackAddress(), alone.advertisedClientPort())) {
                 return socket.isConnected();
             }
         });
@@ -154,9 +155,9 @@ class HealthInteropTest {
     private static List<CompletableFuture<Boolean>> repeat(
             long from, long until, long interval, Supplier<CompletableFuture<Boolean>> call) {
         return LongStream.iterate(from, at -> at < until, at -> at + interval)
-                .mapToObj(at -> CompletableFuture.supplyAsync(
-                                call, CompletableFuture.delayedExecutor(at, TimeUnit.MILLISECONDS))
-                        .thenCompose(result -> result))
+                .mapToObj(at -> CompletableFuture.runAsync(
+                                () -> {}, CompletableFuture.delayedExecutor(at, TimeUnit.MILLISECONDS))
+                        .thenCompose(_ -> call.get()))
                 .toList();
     }
 

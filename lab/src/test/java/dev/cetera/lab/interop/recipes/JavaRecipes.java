@@ -22,8 +22,7 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /// The operations of `go-recipes`, with the Java client. It uses only the API of 738051a7, so that it also runs with
-/// that
-/// client. Confined to the test's thread; each operation has a thread of its own.
+/// that client. Confined to the test's thread; each operation has a thread of its own.
 final class JavaRecipes implements Recipes {
     private final Client client;
     private final Map<Integer, Actor> actors = new HashMap<>();
