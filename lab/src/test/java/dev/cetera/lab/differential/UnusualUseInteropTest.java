@@ -101,9 +101,9 @@ class UnusualUseInteropTest {
         assertThat(probeAndHalfClose(tlsPort, "TLSv1.2"))
                 .contains("TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", "etcdserver");
         assertSnapshotIsSavedAndRestored(isCetera, tlsPort);
-        assertSigintEndsABackgroundLock(isCetera, member);
         try (var connection = new RawConnection(member)) {
             assertRepeatedCallsWriteOnlyChanges(connection);
+            assertSigintEndsABackgroundLock(isCetera, member);
             assertKeepAliveIsRefusedWithoutLeader(member, connection);
         }
         Signals.send("INT", member.pid());
