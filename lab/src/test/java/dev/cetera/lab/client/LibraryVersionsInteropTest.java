@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// The client works in applications that choose their own grpc-java and protobuf. The property `cetera.libraries`
 /// replaces the tested combinations, as in `1.76.0/4.33.0,1.80.0/3.25.9`.
-@Tag("interop")
+@Tag("release")
 class LibraryVersionsInteropTest {
     private static final String OLDEST = "1.60.0/3.25.0";
     private static final Path ROOT = Path.of("..").toAbsolutePath();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Which commands wait for a cluster to start, under the name `etcdctl`. The real etcdctl 3.7 is the control.
-@Tag("interop")
+@Tag("release")
 class EtcdctlWaitingInteropTest {
     private static final Map<String, String> AS_ETCDCTL = Map.of(Product.PROGRAM_VARIABLE, "etcdctl");
     private static final String TIMED_OUT = "context deadline exceeded";

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// jetcd with password authentication, including tokens that become invalid while in use.
-@Tag("interop")
+@Tag("release")
 class JetcdAuthInteropTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// With `--output-release`, ceteractl prints what etcdctl and etcdutl of that release print. Both talk to one Go etcd
 /// 3.7, so the outputs are compared exactly, apart from durations.
-@Tag("interop")
+@Tag("release")
 class OutputReleaseInteropTest {
     private static final List<String> FORMATS = List.of("simple", "json", "fields", "table");
 

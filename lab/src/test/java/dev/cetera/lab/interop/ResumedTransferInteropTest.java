@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// New learners are killed in the middle of a snapshot from a Cetera leader, which a slow link holds open.
-@Tag("interop")
+@Tag("release")
 class ResumedTransferInteropTest {
     private static final Program CETERA = Program.underTest();
     private static final int KEYS = 200;

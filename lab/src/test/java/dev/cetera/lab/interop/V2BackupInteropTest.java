@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// Backs up v2 data with `backupCommand` and restores it with `--force-new-cluster`, as the upgrade guide of 3.3
 /// prescribes.
-@Tag("interop")
+@Tag("release")
 class V2BackupInteropTest {
     private static final Map<String, String> V2_ENVIRONMENT = Map.of("ETCDCTL_API", "2");
     private static final String LIST_ALL = "-o json ls -r --sort /";

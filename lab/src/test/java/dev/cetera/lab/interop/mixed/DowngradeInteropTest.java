@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Follows etcd's downgrade guide, with etcdctl, in a cluster of two Go members and one Cetera member.
-@Tag("interop")
+@Tag("release")
 class DowngradeInteropTest {
     enum Leader {
         GO,

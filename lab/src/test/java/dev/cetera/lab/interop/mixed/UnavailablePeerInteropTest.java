@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Cetera and etcd 3.7 react alike to peers that cannot be part of a quorum.
-@Tag("interop")
+@Tag("release")
 class UnavailablePeerInteropTest {
     /// How long a peer must have been connected to count in the check of a removal.
     private static final Duration HEALTH_INTERVAL = Duration.ofSeconds(5);

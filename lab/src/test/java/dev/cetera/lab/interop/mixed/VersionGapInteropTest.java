@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 
 /// Clusters whose version differs from the release of their Go members: before the version is decided, after a
 /// restore, and when Cetera holds it back.
-@Tag("interop")
+@Tag("release")
 class VersionGapInteropTest {
     @RegisterExtension
     final TestScope scope = new TestScope();

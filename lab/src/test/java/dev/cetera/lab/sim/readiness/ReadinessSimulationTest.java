@@ -19,7 +19,10 @@ class ReadinessSimulationTest {
 
     @Test
     void readinessHoldsForEachFaultOfThreeVoters() throws Exception {
-        check(FaultStates.ofThreeVoters(1));
+        // The pairs of the release tier include each single fault under every load.
+        check(FaultStates.ofThreeVoters(1).stream()
+                .filter(state -> state.load() == FaultState.Load.STEADY || state.seed() % 4 == 0)
+                .toList());
     }
 
     @Test
