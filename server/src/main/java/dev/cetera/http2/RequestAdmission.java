@@ -310,6 +310,9 @@ final class RequestAdmission {
         /// The length that the request's prefix declares.
         private long declaredBytes;
 
+        /// How much of the prefix has arrived. A client that is short of window splits it across frames.
+        private int prefixBytes;
+
         /// Covers a short call and its held frames while `callReservation` cannot.
         private @Nullable Reservation waitingReservation;
 
@@ -339,7 +342,7 @@ final class RequestAdmission {
 
         boolean open(boolean endStream) {
             if (kind == CallKind.SHORT) {
-                // The call joins the queue at its first frame, which declares its length.
+                // The call joins the queue once its prefix has declared its length.
                 return callReservation.admit(baseBytes)
                         || waitingReservation().growTo(baseBytes)
                         || callReservation.growTo(baseBytes);
@@ -357,15 +360,17 @@ final class RequestAdmission {
 
         boolean receive(ByteBuf data, boolean endStream) throws Http2Exception {
             int length = data.readableBytes();
-            boolean isFirstFrame = bufferedBytes == 0;
             bufferedBytes += FRAME_OVERHEAD_BYTES + length;
             messageReservation.onBytesReceived(length);
             if (kind == CallKind.STREAMING) {
                 return messageReservation.growTo(bufferedBytes - FREE_STREAM_BYTES);
             }
             long neededBytes = baseBytes + bufferedBytes;
-            if (isFirstFrame && length >= Frames.PREFIX_BYTES) {
-                declaredBytes = data.getUnsignedInt(data.readerIndex() + 1);
+            boolean isPrefixFrame = prefixBytes < Frames.PREFIX_BYTES;
+            if (isPrefixFrame) {
+                if (!readPrefix(data) && !endStream) {
+                    return true; // the call's overhead covers these few bytes
+                }
                 var budget = kind == CallKind.SHORT ? memory.requests() : memory.streams();
                 // A frame holds up to 16 KiB, and its heap overhead is less than 1/64 of that.
                 neededBytes = Math.max(
@@ -375,7 +380,7 @@ final class RequestAdmission {
             if (kind == CallKind.LONG_LIVED) {
                 return callReservation.growTo(neededBytes) && (!endStream || callReservation.pin());
             }
-            if (!isFirstFrame) {
+            if (!isPrefixFrame) {
                 return heldFrames == null ? callReservation.growTo(neededBytes) : hold(heldFrames, data, endStream);
             }
             if (!callReservation.admit(neededBytes)) {
@@ -399,6 +404,14 @@ final class RequestAdmission {
             }
             onAdmitted();
             return true;
+        }
+
+        /// Returns whether the prefix is complete. It has one byte of flags, and then the length.
+        private boolean readPrefix(ByteBuf data) {
+            for (int i = data.readerIndex(); i < data.writerIndex() && prefixBytes < Frames.PREFIX_BYTES; i++) {
+                declaredBytes = prefixBytes++ == 0 ? 0 : (declaredBytes << Byte.SIZE) | data.getUnsignedByte(i);
+            }
+            return prefixBytes == Frames.PREFIX_BYTES;
         }
 
         private boolean hold(List<HeldFrame> frames, ByteBuf data, boolean endStream) {

@@ -108,6 +108,30 @@ class RequestAdmissionTest {
         assertThat(requestBudget.refusals()).isZero();
     }
 
+    /// grpc-java sends such frames when the window of its connection is nearly used up.
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 4})
+    void requestWhosePrefixSpansFramesWaitsForItsDeclaredLength(int firstBytes) throws Exception {
+        var release = Budgets.fillAllBut(requestBudget, MIB / 2);
+        var message = FrameClient.withGrpcPrefix(put(1_000_000));
+        client.sendHeaders(1, FrameClient.callHeaders("KV/Put"), 0);
+        client.sendFrame(Http2FrameTypes.DATA, 0, 1, Arrays.copyOf(message, firstBytes));
+        client.sendFrame(Http2FrameTypes.DATA, 0, 1, Arrays.copyOfRange(message, firstBytes, 1000));
+        assertThat(windowUpdates(1)).isEmpty();
+        assertThat(requestBudget.waiterCount()).isOne();
+
+        release.run();
+        awaitEmpty(server.memory().waiting());
+        assertThat(windowUpdates(1)).singleElement().matches(bytes -> bytes >= 1_000_000);
+        for (int offset = 1000; offset < message.length; offset += 10_000) {
+            int end = Math.min(offset + 10_000, message.length);
+            int flags = end == message.length ? Http2Flags.END_STREAM : 0;
+            client.sendFrame(Http2FrameTypes.DATA, flags, 1, Arrays.copyOfRange(message, offset, end));
+        }
+        assertThat(client.readResponse(1).getLast().headers().getInt("grpc-status")).isZero();
+        awaitEmpty(requestBudget);
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {10, 1_000_000})
     void requestsQueueUntilMemoryIsAvailable(int valueBytes) throws Exception {
