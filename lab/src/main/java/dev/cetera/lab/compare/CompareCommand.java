@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +32,7 @@ import picocli.CommandLine.Spec;
         name = "compare",
         sortOptions = false,
         usageHelpWidth = 110,
-        description = "Measures a steady load, startup, puts and gets, large requests, a delayed network, TLS,"
+        description = "Measures the steady state, startup, puts and gets, large requests, a delayed network, TLS,"
                 + " Kubernetes and the command line, with load from"
                 + " etcd's Go client. Prints medians and ranges as a Markdown table.",
         mixinStandardHelpOptions = true)
@@ -58,7 +59,7 @@ public final class CompareCommand implements Callable<Integer> {
     @Option(
             names = "--from",
             paramLabel = "PROGRAM",
-            description = "The server that the suite leases upgrades from (default: ${DEFAULT-VALUE}).")
+            description = "The server that leases and one-restart upgrade from (default: ${DEFAULT-VALUE}).")
     private String from = "etcd-3.7";
 
     @Option(
@@ -104,11 +105,12 @@ public final class CompareCommand implements Callable<Integer> {
                 .map(program -> program.withEnvironment(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "latest")))
                 .toList();
         var names = programs.stream().map(Program::name).toList();
-        var results = new Results(new Figures(names), new Curves(names), commandLine.getErr());
+        var results = new Results(new Figures(names), new Curves(names), commandLine.getErr(), new ConcurrentHashMap<>());
         for (var suite : suites.isEmpty() ? Suite.all() : suites) {
             for (int round = 0; round < rounds; round++) {
                 var order = new ArrayList<>(programs);
-                Collections.rotate(order, -round);
+                // In COMPILED, the first server determines the load of etcd.
+Collections.rotate(order, suite == Suite.COMPILED ? 0 : -round);
                 runRound(suite, order, results);
             }
         }
@@ -151,7 +153,7 @@ public final class CompareCommand implements Callable<Integer> {
 
     private void run(Suite suite, Program program, Results results) throws IOException, InterruptedException {
         ServerOptions.ClusterAction measurement = cluster -> {
-            double startSeconds = start(cluster, suite == Suite.LEASES ? Program.named(from) : program);
+            double startSeconds = start(cluster, suite.isUpgrade() ? Program.named(from) : program);
             suite.measurement.measure(new Run(suite.title, program, cluster, startSeconds, scale, results));
         };
         switch (suite.links) {

@@ -3,10 +3,13 @@ package dev.cetera.lab.compare;
 import dev.cetera.lab.stats.Curves;
 import dev.cetera.lab.stats.Figures;
 import java.io.PrintWriter;
+import java.util.Map;
 import java.util.Locale;
 
 /// Collects the figures and curves of all runs, and prints each figure as progress. Thread-safe.
-record Results(Figures figures, Curves curves, PrintWriter progress) {
+///
+/// @param warmUpIntervals for each load of [CompiledSuite], the intervals that its last run needed
+record Results(Figures figures, Curves curves, PrintWriter progress, Map<String, Integer> warmUpIntervals) {
     synchronized void addFigure(String name, String server, double value) {
         figures.add(name, server, value);
         progress.printf(Locale.ROOT, "%s, %s: %.3f%n", server, name, value);

@@ -61,6 +61,17 @@ record Run(String title, Program program, Cluster cluster, double startSeconds, 
         return bytes / 1e6 / cluster.members().size();
     }
 
+    /// Returns the total CPU time of the members' compiler threads.
+    double compilerSeconds() throws IOException {
+        long nanos = 0;
+        for (var member : cluster.members()) {
+            for (var thread : ProcessFigures.cpuNanosByThread(member.pid()).entrySet()) {
+                nanos += thread.getKey().contains(" Compiler") ? thread.getValue() : 0;
+            }
+        }
+        return nanos / 1e9;
+    }
+
     /// Returns the total CPU time of the members' current processes.
     static double cpuSeconds(Cluster cluster) throws IOException {
         return figures(cluster).cpuNanos() / 1e9;

@@ -1,6 +1,8 @@
 package dev.cetera.lab.compare;
 
+import dev.cetera.lab.load.ProcessFigures;
 import java.io.IOException;
+import java.util.List;
 
 /// Measures what clients see after members have started, under a load far below saturation. Stateless.
 final class StartSuite {
@@ -10,6 +12,8 @@ final class StartSuite {
     private static final int PUTS_PER_SECOND = 1_000;
     private static final int FIRST_LOAD_MILLIS = 5_000;
     private static final int BEFORE_RESTARTS_MILLIS = 15_000;
+    private static final int BEFORE_STOP_MILLIS = 1_000;
+    private static final int ONE_RESTART_MILLIS = 15_000;
     private static final int IDLE_MILLIS = 120_000;
 
     /// The time from one member's stop to the next one's.
@@ -24,6 +28,25 @@ final class StartSuite {
     static void measureIdleMemory(Run run) throws IOException, InterruptedException {
         run.idle(IDLE_MILLIS);
         run.record("anonymous memory after two idle minutes, MB", run.unreclaimableMegabytes());
+    }
+
+    /// Replaces a follower under load. Its peers are etcd, which leaves it most of the machine, as a host of its own
+    /// would.
+    static void measureOneRestart(Run run) throws IOException, InterruptedException {
+        var cluster = run.cluster();
+        var member = cluster.membersExcept(cluster.leader()).getFirst();
+        try (var load = new GoLoad(cluster);
+                var probe = new GoLoad(cluster, List.of(member))) {
+            load.start("steady", PUTS_PER_SECOND, run.scaled(ONE_RESTART_MILLIS));
+            run.idle(BEFORE_STOP_MILLIS);
+            member.terminate();
+            long startNanos = System.nanoTime();
+            member.launch(run.program());
+            probe.awaitHealthy();
+            run.record("time until healthy, s", (System.nanoTime() - startNanos) / 1e9);
+            run.record("p99 of all puts, ms", load.await().p99Millis());
+            run.record("its CPU, s", ProcessFigures.ofAll(List.of(member.pid())).cpuNanos() / 1e9);
+        }
     }
 
     static void measureRestarts(Run run) throws IOException, InterruptedException {

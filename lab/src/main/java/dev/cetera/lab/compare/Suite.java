@@ -7,6 +7,8 @@ import java.util.Locale;
 
 /// A kind of cluster and the measurements that are taken on it.
 enum Suite {
+    COMPILED("3 members, steady state", 3, Links.PLAINTEXT, CompiledSuite::measure),
+    LIGHT("1 member, 100 puts a second", 1, Links.PLAINTEXT, CompiledSuite::measureLightLoad),
     STEADY("3 members", 3, Links.PLAINTEXT, SteadySuite::measure),
     ONE("1 member", 1, Links.PLAINTEXT, KeyValueSuite::measureAll),
     THREE("3 members", 3, Links.PLAINTEXT, KeyValueSuite::measureAll),
@@ -17,6 +19,7 @@ enum Suite {
     WORK("1 member", 1, Links.PLAINTEXT, WorkSuite::measureLocal),
     DELAYED("3 members, 20 ms apart", 3, Links.DELAYED, WorkSuite::measureRemote),
     RESTARTS("3 members", 3, Links.PLAINTEXT, StartSuite::measureRestarts),
+    ONE_RESTART("1 member beside 2 of etcd", 3, Links.PLAINTEXT, StartSuite::measureOneRestart),
     FIRST_TLS("3 members, TLS", 3, Links.MUTUAL_TLS, FirstMinuteSuite::measureLightLoad),
     FIRST_IDLE("1 member", 1, Links.PLAINTEXT, FirstMinuteSuite::measureIdle),
     FIRST_PUTS("1 member, 12 connections", 1, Links.PLAINTEXT, FirstMinuteSuite::measureSaturation),
@@ -58,7 +61,12 @@ enum Suite {
     /// Returns whether all servers run at once. That suits a long load which leaves the cores mostly idle: a change in
     /// the machine's speed then affects them alike.
     boolean runsServersTogether() {
-        return this == APISERVER || this == IDLE;
+        return this == APISERVER || this == IDLE || this == LIGHT;
+    }
+
+    /// Returns whether the cluster starts with another program than the measured one.
+    boolean isUpgrade() {
+        return this == LEASES || this == ONE_RESTART;
     }
 
     /// Returns the suites that together take every measurement once, except the one that needs root.
