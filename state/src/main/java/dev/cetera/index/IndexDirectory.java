@@ -32,7 +32,7 @@ public final class IndexDirectory {
     private final Path path;
     private final IndexLimits limits;
     private final BlockCache cache;
-    private final AtomicLong usedFilterBytes = new AtomicLong();
+    private final AtomicLong usedHashIndexBytes = new AtomicLong();
     private final AtomicLong nextNumber = new AtomicLong(1);
     private final Set<Path> damagedFiles = ConcurrentHashMap.newKeySet();
     private volatile @Nullable CorruptionException damage;
@@ -43,7 +43,7 @@ public final class IndexDirectory {
         this.disk = disk;
         this.path = path;
         this.limits = limits;
-        this.cache = new BlockCache(limits.cacheBytes() - limits.filterBytes(), limits.blockBytes());
+        this.cache = new BlockCache(limits.cacheBytes() - limits.hashIndexBytes(), limits.blockBytes());
     }
 
     IndexLimits limits() {
@@ -204,22 +204,22 @@ public final class IndexDirectory {
         return new NewRun(number, disk.open(file(number), OpenMode.CREATE_NEW), null);
     }
 
-    /// Creates a run with a filter, if that takes at most half of the memory that is left for filters. The small
+    /// Creates a run with a [HashIndex], if that takes at most half of the memory that is left for those. The small
     /// runs that follow, which a lookup meets first, then get one too. [NewRun#checkpoint] must not be used.
-    NewRun createFiltered(long maxKeys) throws IOException {
+    NewRun createHashed(long maxKeys) throws IOException {
         long number = nextNumber();
         var file = disk.open(file(number), OpenMode.CREATE_NEW);
-        long bytes = RunFilter.bytesFor(maxKeys);
-        if (2 * bytes > limits.filterBytes() - usedFilterBytes.get()) {
+        long bytes = HashIndex.bytesFor(maxKeys);
+        if (2 * bytes > limits.hashIndexBytes() - usedHashIndexBytes.get()) {
             return new NewRun(number, file, null);
         }
-        usedFilterBytes.addAndGet(bytes);
-        return new NewRun(number, file, new RunFilter(maxKeys));
+        usedHashIndexBytes.addAndGet(bytes);
+        return new NewRun(number, file, new HashIndex(maxKeys));
     }
 
-    void releaseFilter(@Nullable RunFilter filter) {
-        if (filter != null) {
-            usedFilterBytes.addAndGet(-filter.bytes());
+    void releaseHashIndex(@Nullable HashIndex hashIndex) {
+        if (hashIndex != null) {
+            usedHashIndexBytes.addAndGet(-hashIndex.bytes());
         }
     }
 
@@ -227,21 +227,21 @@ public final class IndexDirectory {
     final class NewRun implements Closeable {
         private final long number;
         private final DiskFile file;
-        private final @Nullable RunFilter filter;
+        private final @Nullable HashIndex hashIndex;
         private RunWriter writer;
         private boolean closed;
 
-        private NewRun(long number, DiskFile file, @Nullable RunFilter filter) {
-            this.filter = filter;
+        private NewRun(long number, DiskFile file, @Nullable HashIndex hashIndex) {
+            this.hashIndex = hashIndex;
             this.number = number;
             this.file = file;
-            this.writer = new RunWriter(file, limits.blockBytes(), filter);
+            this.writer = new RunWriter(file, limits.blockBytes(), hashIndex);
         }
 
         private NewRun(Run existing) throws IOException {
             this.number = existing.number();
             this.file = existing.file();
-            this.filter = null;
+            this.hashIndex = null;
             this.writer = RunWriter.appendingTo(existing, file, limits.blockBytes());
         }
 
@@ -293,14 +293,14 @@ public final class IndexDirectory {
             if (root == null) {
                 throw markDamaged(file.path(), footer.root().offset());
             }
-            return new Run(IndexDirectory.this, number, file, footer, root, filter);
+            return new Run(IndexDirectory.this, number, file, footer, root, hashIndex);
         }
 
         /// Closes the file but leaves it for the next start to delete, because a failed member writes nothing.
         void abandon() throws IOException {
             if (!closed) {
                 closed = true;
-                releaseFilter(filter);
+                releaseHashIndex(hashIndex);
                 file.close();
             }
         }
@@ -309,7 +309,7 @@ public final class IndexDirectory {
         public void close() throws IOException {
             if (!closed) {
                 closed = true;
-                releaseFilter(filter);
+                releaseHashIndex(hashIndex);
                 try (file) {
                     delete(number);
                 }

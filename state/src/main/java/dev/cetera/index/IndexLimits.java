@@ -35,9 +35,9 @@ public record IndexLimits(
         return MEM_TABLES * memTableBytes + cacheBytes;
     }
 
-    /// Returns the part of the cache that [RunFilter]s may use.
-    long filterBytes() {
-        return cacheBytes / 8;
+    /// Returns the part of the cache that [HashIndex]es may use.
+    long hashIndexBytes() {
+        return cacheBytes / 4;
     }
 
     /// Returns the heap in which a [BulkLoad] sorts entries.

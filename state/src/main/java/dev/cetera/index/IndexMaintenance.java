@@ -169,7 +169,7 @@ public final class IndexMaintenance {
             return false;
         }
         long maxKeys = roots.stream().mapToLong(MemTable.Root::maxKeys).sum();
-        try (var output = directory.createFiltered(maxKeys)) {
+        try (var output = directory.createHashed(maxKeys)) {
             var _ = new Merge(roots, output, runs.purgedRevision()).step(Long.MAX_VALUE);
             replace(
                     List.of(),
@@ -241,7 +241,7 @@ public final class IndexMaintenance {
         }
         if (count > 0) {
             var inputs = List.copyOf(idleRuns.subList(0, count));
-            var output = directory.createFiltered(entries(inputs));
+            var output = directory.createHashed(inputs.stream().mapToLong(Run::maxKeys).sum());
             jobs.push(new MergeJob(inputs, output, new Merge(inputs, output, runs.purgedRevision()), obsoleteEntries));
         }
     }

@@ -35,11 +35,11 @@ final class Run implements Layer {
     private final AtomicInteger refCount = new AtomicInteger(1);
 
     /// Dropped with the file, because the cache may refer to this run for longer.
-    private volatile @Nullable RunFilter filter;
+    private volatile @Nullable HashIndex hashIndex;
 
     /// Takes ownership of the file. The run starts with a reference count of one.
-    Run(IndexDirectory directory, long number, DiskFile file, Footer footer, Block root, @Nullable RunFilter filter) {
-        this.filter = filter;
+    Run(IndexDirectory directory, long number, DiskFile file, Footer footer, Block root, @Nullable HashIndex hashIndex) {
+        this.hashIndex = hashIndex;
         this.directory = directory;
         this.number = number;
         this.file = file;
@@ -79,6 +79,12 @@ final class Run implements Layer {
 
     Footer footer() {
         return footer;
+    }
+
+    /// Returns an upper bound on the number of keys.
+    long maxKeys() {
+        var hashes = hashIndex;
+        return hashes == null ? footer.entries() : hashes.keyCount();
     }
 
     long fileBytes() {
@@ -174,10 +180,24 @@ final class Run implements Layer {
 
     @Override
     public @Nullable KeyVersion floor(byte[] key, long main, int sub) throws IOException {
-        var keys = filter;
-        if (keys != null && !keys.mayContain(BloomFilter.hash(key))) {
-            return null;
+        var hashes = hashIndex;
+        if (hashes != null) {
+            int location = hashes.find(BloomFilter.hash(key));
+            if (location == HashIndex.ABSENT) {
+                return null;
+            }
+            var leaf = location == HashIndex.UNKNOWN ? null : directory.cache().get(this, hashes.leafOffset(location));
+            if (leaf != null && !leaf.isAbridged() && leaf.hasKeyAt(HashIndex.element(location), key)) {
+                var newest = leaf.version(HashIndex.element(location));
+                if (!newest.isAfter(main, sub)) {
+                    return newest;
+                }
+            }
         }
+        return searchTree(key, main, sub);
+    }
+
+    private @Nullable KeyVersion searchTree(byte[] key, long main, int sub) throws IOException {
         var block = searchableBlock(root, key);
         while (!block.isLeaf()) {
             var child = block.childIfMayContain(block.childFor(key, main, sub), key);
@@ -255,8 +275,8 @@ final class Run implements Layer {
 
     void release() {
         if (refCount.decrementAndGet() == 0) {
-            directory.releaseFilter(filter);
-            filter = null;
+            directory.releaseHashIndex(hashIndex);
+            hashIndex = null;
             try {
                 file.close();
             } catch (IOException e) {

@@ -35,7 +35,7 @@ final class RunWriter {
 
     private final DiskFile file;
     private final int blockBytes;
-    private final @Nullable RunFilter runFilter;
+    private final @Nullable HashIndex hashIndex;
     private final List<Level> levels = new ArrayList<>(List.of(new Level(Block.LEAF)));
     private ByteWriter buffer = new ByteWriter();
     private final ByteWriter body = new ByteWriter();
@@ -52,8 +52,8 @@ final class RunWriter {
     private long writtenBytes;
     private long syncedBytes;
 
-    RunWriter(DiskFile file, int blockBytes, @Nullable RunFilter runFilter) {
-        this.runFilter = runFilter;
+    RunWriter(DiskFile file, int blockBytes, @Nullable HashIndex hashIndex) {
+        this.hashIndex = hashIndex;
         this.file = file;
         this.blockBytes = blockBytes;
     }
@@ -114,8 +114,8 @@ final class RunWriter {
                 hashes = Arrays.copyOf(hashes, 2 * hashCount);
             }
             hashes[hashCount++] = BloomFilter.hash(loadedKey.bytes());
-            if (runFilter != null) {
-                runFilter.add(hashes[hashCount - 1]);
+            if (hashIndex != null && !sameKey) {
+                hashIndex.add(hashes[hashCount - 1], leaf.builder.count());
             }
         }
         int delta = version.liveKeyDelta();
@@ -164,6 +164,9 @@ final class RunWriter {
 
     private BlockPointer write(Level level) throws IOException {
         var pointer = level.builder.finish(buffer, writtenBytes + buffer.size());
+        if (hashIndex != null && level.equals(levels.getFirst())) {
+            hashIndex.finishLeaf(pointer.offset());
+        }
         if (buffer.size() >= BUFFER_BYTES) {
             flush();
             if (writtenBytes - syncedBytes >= SYNC_BYTES) {

@@ -34,7 +34,12 @@ final class IndexFixture {
 
     /// @param mergedEntries see [IndexLimits]
     IndexFixture(FakeDisk disk, int mergedEntries) throws IOException {
-        var limits = StoreLimits.DEFAULTS.withIndex(new IndexLimits(8, 8_000, 512, 0, mergedEntries, 4));
+        this(disk, mergedEntries, 0);
+    }
+
+    /// @param cacheBytes see [IndexLimits]; without a cache, no run has a hash index
+    IndexFixture(FakeDisk disk, int mergedEntries, long cacheBytes) throws IOException {
+        var limits = StoreLimits.DEFAULTS.withIndex(new IndexLimits(8, 8_000, 512, cacheBytes, mergedEntries, 4));
         this.disk = disk;
         disk.createDirectories(Path.of("/data"));
         disk.syncDirectory(Path.of("/"));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.index.KeyVersion;
 import dev.cetera.indexing.IndexKeys;
 import dev.cetera.testkit.Seeds;
+import dev.cetera.disk.FakeDisk;
 import java.io.IOException;
 import java.lang.reflect.Modifier;
 import java.util.ArrayDeque;
@@ -37,7 +38,7 @@ final class LongKeysTest {
     void searchesCountsAndScansInBothDirectionsMatchASortedMap() {
         Seeds.forEach(6, seed -> {
             var random = new Random(seed);
-            var fixture = new IndexFixture();
+            var fixture = new IndexFixture(new FakeDisk(1), 10_000, seed % 2 == 0 ? 0 : 1 << 20);
             var live = new TreeMap<String, Long>();
             var history = new TreeMap<Long, TreeMap<String, Long>>();
             var hotKey = randomKey(random);
