@@ -30,8 +30,10 @@ import dev.cetera.embed.Cetera;
 import dev.cetera.indexing.IndexSettings;
 import dev.cetera.mvcc.Store;
 import dev.cetera.mvcc.StoreLimits;
+import dev.cetera.node.apply.RemovalHandler;
 import dev.cetera.node.bootstrap.AutopilotFile;
 import dev.cetera.node.bootstrap.ClusterHistory;
+import dev.cetera.node.bootstrap.FormerMembers;
 import dev.cetera.node.snapshot.WalHistoryFile;
 import dev.cetera.recovery.RecoveryFiles;
 import dev.cetera.schema.Backend;
@@ -113,7 +115,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// - `6b7a59f8/3.4` to `3.6` have that release.
 /// - `00a95e71` and `257a48b1` have release 3.7 and `--autopilot`. Their continuous backups are encrypted, and so have
 ///   format 2, whose objects are the same in S3. `257a48b1` also had `--catch-up-wal-bytes`, for its `wal-history`.
-/// - `3d4bf894` and `cf4599a7` were made like `257a48b1`.
+/// - `3d4bf894`, `cf4599a7` and `738051a7` were made like `257a48b1`.
 /// - In `257a48b1/rebuilding`, the key index was deleted, and its rebuild with small limits was stopped in the merge.
 /// - `00a95e71/autopilot` is from a member that joined a cluster of one.
 /// - `257a48b1/cluster.pem` is from `ceteractl ca init`. Its key protects nothing.
@@ -124,6 +126,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 ///
 /// Each `dropped-cas` is from a rotation of `257a48b1/cluster.pem`, and `cf4599a7/cluster.pem` has both CAs of one. In
 /// `cf4599a7`, `dropped-cas-rotating` is from loading only that file, and `dropped-cas` from loading only its new CA.
+///
+/// `738051a7/former-members` is from `--force-new-cluster` on one of two members, and `removed` from the other.
 ///
 /// Never regenerate these fixtures with newer code. Add new ones for a later release.
 @Timeout(120)
@@ -137,7 +141,8 @@ class DataFilesTest {
             "00a95e71/",
             "257a48b1/",
             "3d4bf894/",
-            "cf4599a7/");
+            "cf4599a7/",
+            "738051a7/");
 
     private static final Path RESOURCES = Path.of("src/test/resources/dev/cetera/lab/released");
     private static final String PEER_URL = "http://127.0.0.1:24401";
@@ -174,7 +179,7 @@ class DataFilesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"6b7a59f8/", "00a95e71/", "257a48b1/", "3d4bf894/", "cf4599a7/"})
+    @ValueSource(strings = {"6b7a59f8/", "00a95e71/", "257a48b1/", "3d4bf894/", "cf4599a7/", "738051a7/"})
     void releasedContinuousBackupVerifiesAndRestoresWithAllContents(String fixtures) throws Exception {
         var backup = directory.resolve("continuous");
         unzip(Baselines.open(fixtures + "continuous.zip"), Files.createDirectory(backup));
@@ -197,7 +202,7 @@ class DataFilesTest {
     // A member ignores derived files that it cannot read, so its contents alone do not show that they open.
 
     @ParameterizedTest
-    @ValueSource(strings = {"00a95e71/", "257a48b1/", "3d4bf894/", "cf4599a7/"})
+    @ValueSource(strings = {"00a95e71/", "257a48b1/", "3d4bf894/", "cf4599a7/", "738051a7/"})
     void releasedKeyIndexOpensWithoutARebuild(String fixtures) throws Exception {
         var memberDir = unzipDataDir(fixtures);
 
@@ -224,7 +229,7 @@ class DataFilesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"257a48b1/", "3d4bf894/", "cf4599a7/"})
+    @ValueSource(strings = {"257a48b1/", "3d4bf894/", "cf4599a7/", "738051a7/"})
     void releasedHistoryFilesAreRead(String fixtures) throws Exception {
         var memberDir = unzipDataDir(fixtures);
 
@@ -287,6 +292,28 @@ class DataFilesTest {
                 .isEmpty();
         assertThat(new RecoveryFiles(RESOURCES.resolve("3d4bf894")).readSettings())
                 .isEqualTo(new RecoveryFiles.Settings("/wal", "/etc/cluster.pem", "", ""));
+    }
+
+    @Test
+    void releasedListOfFormerMembersIsRead() throws Exception {
+        var members = new FormerMembers(Disk.real(), RESOURCES.resolve("738051a7"));
+
+        members.onCall(0x727f8e6a0e54b9b4L, 0);
+        members.onCall(1, 0);
+
+        assertThat(members.recentCallers(0)).containsExactly(0x727f8e6a0e54b9b4L);
+    }
+
+    /// A member deletes the marker that it has recognized once it serves again.
+    @Test
+    void releasedRemovalMarkerIsRecognized() throws Exception {
+        var marker = Files.copy(
+                RESOURCES.resolve("738051a7/removed"), unzipDataDir("738051a7/").resolve("removed"));
+        assertThat(marker).hasFileName(RemovalHandler.MARKER_FILE);
+
+        assertContents(directory, expected("738051a7/", "data-dir.txt"));
+
+        assertThat(marker).doesNotExist();
     }
 
     @ParameterizedTest
