@@ -70,6 +70,12 @@ final class SerialSuite {
             run.record(name + ", thread " + thread + ", µs", micros);
             busiest = Math.max(busiest, micros);
         }
+        // These threads are a pool, but one stream that lags uses only one of them at a time.
+        run.record(
+                name + ", threads watch-past, µs",
+                (after.getOrDefault("watch-past", 0L) - before.getOrDefault("watch-past", 0L))
+                        / 1e3
+                        / writes.operations());
         run.record(name + ", busiest single thread, µs", busiest);
     }
 }

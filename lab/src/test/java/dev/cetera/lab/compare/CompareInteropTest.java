@@ -22,9 +22,9 @@ class CompareInteropTest {
                 .setOut(new PrintWriter(out))
                 .execute(
                         "restarts",
-"one-restart",
-"compiled",
-"light",
+                        "one-restart",
+                        "compiled",
+                        "light",
                         "idle",
                         "steady",
                         "one",
@@ -45,7 +45,7 @@ class CompareInteropTest {
 
         assertThat(code).isZero();
         assertThat(out.toString().lines().skip(2))
-                .hasSize(107)
+                .hasSize(110)
                 .allMatch(row -> row.matches("\\| [^|]+ \\| [\\d,.]+ \\| - \\|"))
                 .anyMatch(row -> row.matches("\\| 1 member: gets per second, after 50,000 \\| [1-9].*"));
     }
