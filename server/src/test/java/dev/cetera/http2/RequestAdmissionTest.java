@@ -128,7 +128,8 @@ class RequestAdmissionTest {
             int flags = end == message.length ? Http2Flags.END_STREAM : 0;
             client.sendFrame(Http2FrameTypes.DATA, flags, 1, Arrays.copyOfRange(message, offset, end));
         }
-        assertThat(client.readResponse(1).getLast().headers().getInt("grpc-status")).isZero();
+        assertThat(client.readResponse(1).getLast().headers().getInt("grpc-status"))
+                .isZero();
         awaitEmpty(requestBudget);
     }
 

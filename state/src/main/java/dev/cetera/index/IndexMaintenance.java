@@ -241,7 +241,8 @@ public final class IndexMaintenance {
         }
         if (count > 0) {
             var inputs = List.copyOf(idleRuns.subList(0, count));
-            var output = directory.createHashed(inputs.stream().mapToLong(Run::maxKeys).sum());
+            var output = directory.createHashed(
+                    inputs.stream().mapToLong(Run::maxKeys).sum());
             jobs.push(new MergeJob(inputs, output, new Merge(inputs, output, runs.purgedRevision()), obsoleteEntries));
         }
     }

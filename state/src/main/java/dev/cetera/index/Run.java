@@ -38,7 +38,13 @@ final class Run implements Layer {
     private volatile @Nullable HashIndex hashIndex;
 
     /// Takes ownership of the file. The run starts with a reference count of one.
-    Run(IndexDirectory directory, long number, DiskFile file, Footer footer, Block root, @Nullable HashIndex hashIndex) {
+    Run(
+            IndexDirectory directory,
+            long number,
+            DiskFile file,
+            Footer footer,
+            Block root,
+            @Nullable HashIndex hashIndex) {
         this.hashIndex = hashIndex;
         this.directory = directory;
         this.number = number;

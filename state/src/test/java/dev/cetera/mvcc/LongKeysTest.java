@@ -3,10 +3,10 @@ package dev.cetera.mvcc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.disk.FakeDisk;
 import dev.cetera.index.KeyVersion;
 import dev.cetera.indexing.IndexKeys;
 import dev.cetera.testkit.Seeds;
-import dev.cetera.disk.FakeDisk;
 import java.io.IOException;
 import java.lang.reflect.Modifier;
 import java.util.ArrayDeque;

@@ -105,12 +105,13 @@ public final class CompareCommand implements Callable<Integer> {
                 .map(program -> program.withEnvironment(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "latest")))
                 .toList();
         var names = programs.stream().map(Program::name).toList();
-        var results = new Results(new Figures(names), new Curves(names), commandLine.getErr(), new ConcurrentHashMap<>());
+        var results =
+                new Results(new Figures(names), new Curves(names), commandLine.getErr(), new ConcurrentHashMap<>());
         for (var suite : suites.isEmpty() ? Suite.all() : suites) {
             for (int round = 0; round < rounds; round++) {
                 var order = new ArrayList<>(programs);
                 // In COMPILED, the first server determines the load of etcd.
-Collections.rotate(order, suite == Suite.COMPILED ? 0 : -round);
+                Collections.rotate(order, suite == Suite.COMPILED ? 0 : -round);
                 runRound(suite, order, results);
             }
         }

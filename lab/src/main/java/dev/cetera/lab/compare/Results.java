@@ -3,8 +3,8 @@ package dev.cetera.lab.compare;
 import dev.cetera.lab.stats.Curves;
 import dev.cetera.lab.stats.Figures;
 import java.io.PrintWriter;
-import java.util.Map;
 import java.util.Locale;
+import java.util.Map;
 
 /// Collects the figures and curves of all runs, and prints each figure as progress. Thread-safe.
 ///

@@ -30,8 +30,8 @@ final class StartSuite {
         run.record("anonymous memory after two idle minutes, MB", run.unreclaimableMegabytes());
     }
 
-    /// Replaces a follower under load. Its peers are etcd, which leaves it most of the machine, as a host of its own
-    /// would.
+    /// Replaces a follower under load. Its peers are etcd, which leaves it most of the machine, as a host of its
+    /// own would.
     static void measureOneRestart(Run run) throws IOException, InterruptedException {
         var cluster = run.cluster();
         var member = cluster.membersExcept(cluster.leader()).getFirst();
