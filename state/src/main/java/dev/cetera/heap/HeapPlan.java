@@ -86,7 +86,7 @@ public record HeapPlan(long heapBytes) {
         // Fixed: the parts, the floor in MiB, and the cap in MiB
         /// The memtables of the key index, which are part of [#STATE].
         INDEX_CHANGES(Use.NESTED, 12, 0, 24),
-        /// The block cache of the key index, which is part of [#STATE].
+        /// The block cache and the hash indexes of the key index, which are part of [#STATE].
         INDEX_CACHE(Use.NESTED, 16, 0, 64),
         /// The users, roles and v2 keys of a received snapshot, which are loaded before they replace the member's own.
         RECEIVED_STATE(Use.INSTALLING, 48),

@@ -16,6 +16,9 @@ final class BlockCache {
     private final int maxBlockBytes;
     private final @Nullable Slot[] slots;
 
+    /// The number of sets, from the first on, that leave their last slot empty.
+    private volatile int narrowSets;
+
     BlockCache(long bytes, int maxBlockBytes) {
         this.maxBlockBytes = maxBlockBytes;
         this.slots = new Slot[WAYS * Math.clamp(bytes / (maxBlockBytes + OVERHEAD_BYTES) / WAYS, 1, 1 << 24)];
@@ -39,10 +42,11 @@ final class BlockCache {
             return;
         }
         int first = firstSlot(run, pointer.offset());
-        int rotation = pointer.checksum() & (WAYS - 1);
+        int ways = first / WAYS < narrowSets ? WAYS - 1 : WAYS;
+        int rotation = Math.floorMod(pointer.checksum(), ways);
         int victim = first + (block.isLeaf() ? 0 : rotation);
-        for (int way = 0; way < WAYS; way++) {
-            int i = first + (way + rotation) % WAYS;
+        for (int way = 0; way < ways; way++) {
+            int i = first + (way + rotation) % ways;
             var slot = slots[i];
             if (slot == null || slot.run.isClosed()) {
                 victim = i;
@@ -53,6 +57,16 @@ final class BlockCache {
             }
         }
         slots[victim] = new Slot(run, pointer.offset(), block);
+    }
+
+    /// Leaves this much of the cache's size, up to a quarter, to another use.
+    void setReservedBytes(long bytes) {
+        int previous = narrowSets;
+        int sets = Math.clamp(Math.ceilDiv(bytes, maxBlockBytes + OVERHEAD_BYTES), 0, slots.length / WAYS);
+        narrowSets = sets;
+        for (int set = previous; set < sets; set++) {
+            slots[set * WAYS + WAYS - 1] = null;
+        }
     }
 
     private int firstSlot(Run run, long offset) {

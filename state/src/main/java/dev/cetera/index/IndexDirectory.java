@@ -43,7 +43,7 @@ public final class IndexDirectory {
         this.disk = disk;
         this.path = path;
         this.limits = limits;
-        this.cache = new BlockCache(limits.cacheBytes() - limits.hashIndexBytes(), limits.blockBytes());
+        this.cache = new BlockCache(limits.cacheBytes(), limits.blockBytes());
     }
 
     IndexLimits limits() {
@@ -213,14 +213,18 @@ public final class IndexDirectory {
         if (2 * bytes > limits.hashIndexBytes() - usedHashIndexBytes.get()) {
             return new NewRun(number, file, null);
         }
-        usedHashIndexBytes.addAndGet(bytes);
+        addHashIndexBytes(bytes);
         return new NewRun(number, file, new HashIndex(maxKeys));
     }
 
     void releaseHashIndex(@Nullable HashIndex hashIndex) {
         if (hashIndex != null) {
-            usedHashIndexBytes.addAndGet(-hashIndex.bytes());
+            addHashIndexBytes(-hashIndex.bytes());
         }
+    }
+
+    private synchronized void addHashIndexBytes(long bytes) {
+        cache.setReservedBytes(usedHashIndexBytes.addAndGet(bytes));
     }
 
     /// A run that is being written. Closing it deletes the file unless [#finish] has returned a run.
