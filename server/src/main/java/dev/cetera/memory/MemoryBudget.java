@@ -145,6 +145,10 @@ public final class MemoryBudget {
         payloadBytes.addAndGet(-bytes);
     }
 
+    void recordAbandonedWait() {
+        refusals.recordAbandonedWait();
+    }
+
     void recordRefusal() {
         refusals.recordRefusal(usedBytes.get(), share.limitBytes());
     }

@@ -31,6 +31,12 @@ public final class RefusalLog {
                 + " bytes (" + total + " refused since the start); " + remedy + ", or raise -Xmx");
     }
 
+    /// Records that a call ended while it waited. The usage at that time says nothing, because it may have fallen.
+    void recordAbandonedWait() {
+        record(total -> "refused a request for lack of memory: " + subject + " made it wait until its client gave up ("
+                + total + " refused since the start); " + remedy + ", or raise -Xmx");
+    }
+
     /// Records that a client was ended by its [StallClock].
     public void recordStall() {
         record(total -> "ended a stalled client to free its " + subject + " (" + total

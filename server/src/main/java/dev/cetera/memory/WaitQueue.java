@@ -127,7 +127,9 @@ final class WaitQueue {
 
     /// A waiter whose client has given up counts as refused too.
     private void finish(Waiter waiter, boolean admitted) {
-        if (!admitted) {
+        if (!admitted && waiter.reservation().isReleased()) {
+            budget.recordAbandonedWait();
+        } else if (!admitted) {
             budget.recordRefusal();
         }
         execute(waiter.loop(), () -> waiter.listener().onWaitEnded(admitted));
