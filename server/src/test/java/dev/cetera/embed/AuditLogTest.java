@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -98,6 +99,32 @@ class AuditLogTest {
                         "{'operation':'Authenticate','request':{'name':'guest'},'result':'OK','revision':4}",
                         "guest {'operation':'Range','key':'key','result':'PERMISSION_DENIED','error':'etcdserver: permission denied'}",
                         "{'operation':'Put','result':'UNAUTHENTICATED','error':'etcdserver: invalid auth token'}");
+    }
+
+    @Test
+    void concurrentWritesAreLoggedInTheOrderOfTheirRevisions() throws Exception {
+        int puts = 600;
+        try (var member = start()) {
+            var kv = KVGrpc.newFutureStub(member.channel());
+            var responses = new ArrayList<Future<?>>();
+            for (int i = 0; i < puts; i++) {
+                // Without the audit log, only the small responses would be left to the event loop.
+                responses.add(kv.put(put("key", "v".repeat(5000)).toBuilder()
+                        .setPrevKv(i % 2 == 0)
+                        .build()));
+            }
+            for (var response : responses) {
+                var _ = response.get();
+            }
+        }
+
+        assertThat(Files.readAllLines(logFile()))
+                .map(line -> JsonParser.parseString(line)
+                        .getAsJsonObject()
+                        .get("revision")
+                        .getAsLong())
+                .hasSize(puts)
+                .isSorted();
     }
 
     @Test
