@@ -59,12 +59,12 @@ public final class CompareCommand implements Callable<Integer> {
     @Option(
             names = "--from",
             paramLabel = "PROGRAM",
-            description = "The server that leases and one-restart upgrade from (default: ${DEFAULT-VALUE}).")
+            description = "The server with which leases and one-restart begin (default: ${DEFAULT-VALUE}).")
     private String from = "etcd-3.7";
 
     @Option(
             names = "--rounds",
-            description = "Runs per suite and server; the servers alternate going first (default: ${DEFAULT-VALUE}).")
+            description = "Runs per suite and server; the servers take turns (default: ${DEFAULT-VALUE}).")
     private int rounds = 3;
 
     @Option(

@@ -73,7 +73,7 @@ final class CompiledSuite {
         double before = run.compilerSeconds();
         var outcome = load.run(command, arguments);
         double seconds = run.compilerSeconds() - before;
-        // The sum falls when an idle compiler thread exits.
-        return new Interval(outcome, seconds <= 0 ? 0 : Math.min(1, seconds / outcome.cpuSeconds()));
+        // The sum falls when an idle compiler thread exits. Such an interval proves nothing.
+        return new Interval(outcome, seconds < 0 ? 1 : seconds / Math.max(outcome.cpuSeconds(), 0.01));
     }
 }

@@ -9,6 +9,10 @@ import java.util.List;
 /// busiest of them limits the rate. Stateless.
 final class SerialSuite {
     private static final List<String> SINGLE_THREADS = List.of("apply", "bolt", "member", "raft", "wal", "watch");
+
+    /// One connection uses only one thread of the first pool, and one watch stream that lags one of the second.
+    private static final List<String> POOLS = List.of("client", "watch-past");
+
     private static final int CONNECTIONS = 10;
     private static final int CLIENTS = 1_000;
     private static final int WARM_UP_WRITES = 400_000;
@@ -58,6 +62,9 @@ final class SerialSuite {
         if (run.isEtcd()) {
             return; // Go's threads have no fixed tasks
         }
+        if (!after.containsKey("apply")) {
+            throw new IOException(run.program().name() + " is not Cetera; name etcd by its release, such as etcd-3.7");
+        }
         long compilerNanos = after.keySet().stream()
                 .filter(thread -> thread.contains(" Compiler"))
                 .mapToLong(thread -> after.getOrDefault(thread, 0L) - before.getOrDefault(thread, 0L))
@@ -70,12 +77,11 @@ final class SerialSuite {
             run.record(name + ", thread " + thread + ", µs", micros);
             busiest = Math.max(busiest, micros);
         }
-        // These threads are a pool, but one stream that lags uses only one of them at a time.
-        run.record(
-                name + ", threads watch-past, µs",
-                (after.getOrDefault("watch-past", 0L) - before.getOrDefault("watch-past", 0L))
-                        / 1e3
-                        / writes.operations());
+        for (var pool : POOLS) {
+            run.record(
+                    name + ", threads " + pool + ", µs",
+                    (after.getOrDefault(pool, 0L) - before.getOrDefault(pool, 0L)) / 1e3 / writes.operations());
+        }
         run.record(name + ", busiest single thread, µs", busiest);
     }
 }

@@ -13,7 +13,7 @@ final class StartSuite {
     private static final int FIRST_LOAD_MILLIS = 5_000;
     private static final int BEFORE_RESTARTS_MILLIS = 15_000;
     private static final int BEFORE_STOP_MILLIS = 1_000;
-    private static final int ONE_RESTART_MILLIS = 15_000;
+    private static final int ONE_RESTART_MILLIS = 20_000;
     private static final int IDLE_MILLIS = 120_000;
 
     /// The time from one member's stop to the next one's.
@@ -30,13 +30,16 @@ final class StartSuite {
         run.record("anonymous memory after two idle minutes, MB", run.unreclaimableMegabytes());
     }
 
-    /// Replaces a follower under load. Its peers are etcd, which leaves it most of the machine, as a host of its
+    /// Restarts a follower under load. Its peers are etcd, which leaves it most of the machine, as a host of its
     /// own would.
     static void measureOneRestart(Run run) throws IOException, InterruptedException {
         var cluster = run.cluster();
         var member = cluster.membersExcept(cluster.leader()).getFirst();
         try (var load = new GoLoad(cluster);
                 var probe = new GoLoad(cluster, List.of(member))) {
+            member.terminate();
+            member.start(run.program());
+            load.run("steady", PUTS_PER_SECOND, run.scaled(BEFORE_RESTARTS_MILLIS));
             load.start("steady", PUTS_PER_SECOND, run.scaled(ONE_RESTART_MILLIS));
             run.idle(BEFORE_STOP_MILLIS);
             member.terminate();
@@ -46,6 +49,15 @@ final class StartSuite {
             run.record("time until healthy, s", (System.nanoTime() - startNanos) / 1e9);
             run.record("p99 of all puts, ms", load.await().p99Millis());
             run.record("its CPU, s", ProcessFigures.ofAll(List.of(member.pid())).cpuNanos() / 1e9);
+            // The client uses the peers until it reconnects, so a slow start lowers this share of the work.
+            run.record(
+                    "puts that it received",
+                    member.get("/metrics")
+                            .body()
+                            .lines()
+                            .filter(line -> line.startsWith("grpc_server_started_total{") && line.contains("\"Put\""))
+                            .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+                            .sum());
         }
     }
 
