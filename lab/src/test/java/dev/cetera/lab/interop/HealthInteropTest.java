@@ -110,7 +110,9 @@ class HealthInteropTest {
         "SYNC_6_S, 3, STEADY"
     })
     void slowDisksFailHealthOnlyWhereTheyDoWithEtcd(DiskCondition disk, int slowMembers, Load load) throws Exception {
-        for (var program : List.of("etcd", "cetera")) {
+        // Here etcd passes in some runs and fails in others, so it is no control, and Cetera must pass.
+        boolean isMarginal = disk == DiskCondition.SYNC_2500_MS && load == Load.SPARSE;
+        for (var program : isMarginal ? List.of("cetera") : List.of("etcd", "cetera")) {
             var cluster = start(program);
             var leader = cluster.leader();
             var members = new ArrayList<>(cluster.membersExcept(leader));
