@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.cetera.client.call.StreamCall;
+import dev.cetera.memory.UnsentBudget;
 import dev.cetera.proxy.grpc.call.Credentials;
 import dev.cetera.proxy.grpc.call.Payload;
 import dev.cetera.proxy.grpc.call.Upstream;
@@ -20,11 +21,17 @@ import java.util.concurrent.Executor;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// Relays one server-streaming call, such as `Snapshot`. It requests the next response from the member only when the
-/// client is ready for it.
+/// Relays one server-streaming call, such as `Snapshot`. A transfer requests the next response from the member only
+/// when the client is ready for it. An observer reads ahead of its client, because no budget counts what waits in the
+/// window of the member's stream. That window then fills only behind an equal number of counted bytes.
 ///
 /// The listener methods run on the event loop and only submit tasks. Everything else is confined to the route's thread.
 final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, ByteString> {
+    private static final int READ_AHEAD_BYTES = 4 << 20;
+
+    private static final Status LAGGING =
+            Status.UNAVAILABLE.withDescription("grpcproxy: stream ended because too many responses are unread");
+
     /// The relay configuration of one method. Immutable.
     ///
     /// @param transfers null if the streams are mostly idle and never finish, so that they must not take turns
@@ -40,6 +47,10 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
     private final Credentials caller;
     private @Nullable StreamCall<Q, Payload> stream;
     private boolean awaitsClient;
+
+    /// The size of the responses since the client was last ready.
+    private int backlogBytes;
+
     private boolean ended;
 
     StreamRelay(
@@ -87,11 +98,21 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
     }
 
     private void requestNext() {
-        if (awaitsClient && call.isReady()) {
-            awaitsClient = false;
+        if (backlogBytes > 0 && call.isReady()) {
+            backlogBytes = 0;
             setUnsentBytes(0);
+        }
+        if (awaitsClient && backlogBytes <= (route.transfers() == null ? READ_AHEAD_BYTES : 0)) {
+            awaitsClient = false;
             Objects.requireNonNull(stream).request(1);
         }
+    }
+
+    /// Returns whether the client is over one response behind, while the budget has no capacity for its pace.
+    private boolean mustEnd(int responseBytes) {
+        var account = ChunkedResponseSink.account(call.getAttributes());
+        return backlogBytes > responseBytes + UnsentBudget.SMALL_BYTES
+                && account.budget().isFullFor(account.isSlow() ? UnsentBudget.Pace.SLOW : UnsentBudget.Pace.FAST);
     }
 
     @Override
@@ -143,7 +164,12 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
                 var response = route.responseMapper().apply(message);
                 var bytes = response.toByteString();
                 response.release();
-                setUnsentBytes(bytes.size());
+                if (mustEnd(bytes.size())) {
+                    end(LAGGING);
+                    return;
+                }
+                backlogBytes += Math.max(MIN_BUFFER_BYTES, bytes.size());
+                setUnsentBytes(backlogBytes);
                 call.sendMessage(bytes);
                 awaitsClient = true;
                 requestNext();

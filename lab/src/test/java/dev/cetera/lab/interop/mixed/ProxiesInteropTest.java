@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.v3electionpb.ElectionGrpc;
+import dev.cetera.api.v3electionpb.LeaderRequest;
 import dev.cetera.client.Client;
 import dev.cetera.client.Key;
 import dev.cetera.client.KeyRange;
@@ -18,6 +20,7 @@ import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.testkit.LoopbackPorts;
 import dev.cetera.testkit.TestScope;
 import io.grpc.Context;
+import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.net.URI;
@@ -111,13 +114,7 @@ class ProxiesInteropTest {
         for (int i = 0; i < keyCount; i++) {
             client.kv().put("data/" + i, "v".repeat(100_000));
         }
-        var channel = NettyChannelBuilder.forAddress(
-                        "127.0.0.1", URI.create(proxy.endpoint()).getPort())
-                .usePlaintext()
-                .flowControlWindow(64 << 10)
-                .build();
-        scope.closing(channel::shutdownNow);
-        var kv = KVGrpc.newBlockingStub(channel).withDeadlineAfter(2, TimeUnit.MINUTES);
+        var kv = KVGrpc.newBlockingStub(channelWithSmallWindow(proxy)).withDeadlineAfter(2, TimeUnit.MINUTES);
         var request = RangeRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8("data/"))
                 .setRangeEnd(ByteString.copyFromUtf8("data0"))
@@ -150,6 +147,50 @@ class ProxiesInteropTest {
             }
             assertThat(received).isEqualTo(keyCount);
         }
+    }
+
+    @Test
+    void unreadObserversDoNotEndTheGrpcProxyOrAnObserverThatReads() throws Exception {
+        var member = member("cetera").start(Program.underTest(), "--unsafe-no-fsync");
+        var proxy = start(
+                Program.underTest().withHeap("128m"),
+                "grpc-proxy",
+                "started gRPC proxy",
+                "--endpoints=" + member.endpoint());
+        var election = scope.closing(Client.connect(member.endpoint())).election();
+        var leader = election.campaign(Key.of("e"), 0, Value.of("first")).leader();
+        var request =
+                LeaderRequest.newBuilder().setName(ByteString.copyFromUtf8("e")).build();
+        var reading = ElectionGrpc.newBlockingStub(channelWithSmallWindow(proxy))
+                .withDeadlineAfter(2, TimeUnit.MINUTES)
+                .observe(request);
+        assertThat(reading.next().getKv().getVersion()).isEqualTo(1);
+        var stub = ElectionGrpc.newBlockingStub(channelWithSmallWindow(proxy));
+        for (int i = 0; i < 100; i++) {
+            assertThat(stub.observe(request).hasNext()).isTrue();
+        }
+
+        for (int version = 2; version < 100; version++) {
+            election.proclaim(leader, Value.of("v".repeat(50_000)));
+            assertThat(reading.next().getKv().getVersion()).isEqualTo(version);
+        }
+
+        assertThat(scope.closing(Client.connect(proxy.endpoint()))
+                        .election()
+                        .leader(Key.of("e"))
+                        .leader()
+                        .version())
+                .isEqualTo(99);
+    }
+
+    private ManagedChannel channelWithSmallWindow(Proxy proxy) {
+        var channel = NettyChannelBuilder.forAddress(
+                        "127.0.0.1", URI.create(proxy.endpoint()).getPort())
+                .usePlaintext()
+                .flowControlWindow(64 << 10)
+                .build();
+        scope.closing(channel::shutdownNow);
+        return channel;
     }
 
     @Test
