@@ -5,6 +5,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.cetera.client.call.StreamCall;
 import dev.cetera.memory.UnsentBudget;
+import dev.cetera.memory.UnsentBudget.Pace;
 import dev.cetera.proxy.grpc.call.Credentials;
 import dev.cetera.proxy.grpc.call.Payload;
 import dev.cetera.proxy.grpc.call.Upstream;
@@ -108,11 +109,12 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
         }
     }
 
-    /// Returns whether the client is over one response behind, while the budget has no capacity for its pace.
+    /// Returns whether the client is over one response behind, while the budget is full. Both thresholds are
+    /// below the usage at which the proxy drops the responses of other clients.
     private boolean mustEnd(int responseBytes) {
         var account = ChunkedResponseSink.account(call.getAttributes());
         return backlogBytes > responseBytes + UnsentBudget.SMALL_BYTES
-                && account.budget().isFullFor(account.isSlow() ? UnsentBudget.Pace.SLOW : UnsentBudget.Pace.FAST);
+                && account.budget().isFullFor(account.isSlow() ? Pace.SLOW : Pace.UNKNOWN);
     }
 
     @Override
@@ -165,6 +167,7 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
                 var bytes = response.toByteString();
                 response.release();
                 if (mustEnd(bytes.size())) {
+                    ChunkedResponseSink.account(call.getAttributes()).budget().recordRefusal();
                     end(LAGGING);
                     return;
                 }
