@@ -2,6 +2,7 @@ package dev.cetera.lab.sim.readiness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.lab.DedicatedPool;
 import dev.cetera.lab.sim.runner.SimCommand;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -18,7 +19,7 @@ class ReadinessSimulationTest {
     }
 
     @Test
-    void readinessHoldsForEachFaultOfThreeVoters() throws Exception {
+    void readinessHoldsForEachFaultOfThreeVoters() {
         // The pairs of the release tier include each single fault under every load.
         check(FaultStates.ofThreeVoters(1).stream()
                 .filter(state -> state.load() == FaultState.Load.STEADY || state.seed() % 4 == 0)
@@ -26,23 +27,30 @@ class ReadinessSimulationTest {
     }
 
     @Test
-    void readinessHoldsInLargerClusters() throws Exception {
+    void readinessHoldsInLargerClusters() {
         check(LongStream.range(0, 4).mapToObj(FaultStates::sample).toList());
     }
 
     @Test
     @Tag("release")
     @Timeout(value = 60, unit = TimeUnit.MINUTES)
-    void readinessHoldsForEachPairOfFaultsAndManySamples() throws Exception {
+    void readinessHoldsForEachPairOfFaultsAndManySamples() {
         check(FaultStates.ofThreeVoters(2));
         check(LongStream.range(0, 200).mapToObj(FaultStates::sample).toList());
     }
 
-    private static void check(List<FaultState> states) throws Exception {
-        int promises = 0;
-        for (var state : states) {
-            promises += ReadinessSimulation.check(state) ? 1 : 0;
-        }
+    private static void check(List<FaultState> states) {
+        long promises = DedicatedPool.call(() -> states.parallelStream()
+                .filter(ReadinessSimulationTest::stopsMembers)
+                .count());
         assertThat(promises).as("states in which members were stopped").isPositive();
+    }
+
+    private static boolean stopsMembers(FaultState state) {
+        try {
+            return ReadinessSimulation.check(state);
+        } catch (Exception e) {
+            throw new IllegalStateException(state.toString(), e);
+        }
     }
 }
