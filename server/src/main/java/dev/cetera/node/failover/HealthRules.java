@@ -98,7 +98,8 @@ final class HealthRules {
         return reporting.stream().filter(id -> id != cluster.self).noneMatch(id -> {
             var report = cluster.reports.get(id);
             if (report != null && report.reaches(id, reporting)) {
-                return report.canLead() && hasSpareLink; // it can succeed the leader
+                // It can succeed the leader. A handover needs its links to the learners too.
+                return report.canLead() && hasSpareLink && report.reaches(id, leader.connected());
             }
             return id > cluster.self; // it is withdrawn instead
         });

@@ -14,7 +14,8 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Member 1 leads. A set of members is written as their digits, and a link as those of its ends.
+/// Member 1 leads, and 6 is a learner if a link names it. A set of members is written as their digits, and a link as
+/// those of its ends.
 class HealthRulesTest {
     private static final Thresholds DEFAULTS = new Thresholds(100, 2, 6, 4, 8, 10, 50, 100, 70, 280);
 
@@ -61,6 +62,8 @@ class HealthRulesTest {
             5, '',  '',  23,    true,  '', ''
             5, '',  '',  23 45, false, 5,  ''
             5, '',  '',  25 35, false, 5,  ''
+            5, '',  '',  23 46, false, '', ''
+            5, 5,   '',  23 46, false, 35, ''
             """)
     void aWithdrawnMemberFailsHealthOnlyWhereEtcdWould(
             int voters,
@@ -70,7 +73,8 @@ class HealthRulesTest {
             boolean wasLeaderCut,
             String unready,
             String unhealthy) {
-        var members = LongStream.rangeClosed(1, voters).boxed().toList();
+        var members =
+                LongStream.rangeClosed(1, has(cuts, 6) ? 6 : voters).boxed().toList();
         for (long self : members) {
             var reports = new HashMap<Long, HealthReport>();
             for (long peer : reached(self, members, cuts)) {

@@ -3,6 +3,7 @@ package dev.cetera.lab.sim.readiness;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.DedicatedPool;
+import dev.cetera.lab.sim.DiskCondition;
 import dev.cetera.lab.sim.runner.SimCommand;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -29,6 +30,17 @@ class ReadinessSimulationTest {
     @Test
     void readinessHoldsInLargerClusters() {
         check(LongStream.range(0, 4).mapToObj(FaultStates::sample).toList());
+    }
+
+    @Test
+    void readinessHoldsIfTheOnlyFitSuccessorHasNoLinkToALearner() {
+        var faults = List.<FaultState.Fault>of(
+                new FaultState.Link(4, 5, FaultState.LinkCondition.CUT),
+                new FaultState.Wal(1, DiskCondition.SYNC_400_MS),
+                new FaultState.Link(0, 3, FaultState.LinkCondition.CUT_ONE_WAY));
+        assertThat(stopsMembers(new FaultState(5, 1, faults, FaultState.Load.STEADY, 108)))
+                .as("the voters promise that any one can stop")
+                .isFalse();
     }
 
     @Test
