@@ -4,6 +4,7 @@ import dev.cetera.node.Assessment.Probes;
 import dev.cetera.node.Assessment.Verdict;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /// Decides which probes a member passes. Stateless.
 ///
@@ -99,9 +100,19 @@ final class HealthRules {
             var report = cluster.reports.get(id);
             if (report != null && report.reaches(id, reporting)) {
                 // It can succeed the leader. A handover needs its links to the learners too.
-                return report.canLead() && hasSpareLink && report.reaches(id, leader.connected());
+                return report.canLead() && hasSpareLink && report.reaches(id, learnersOfFollowers(cluster));
             }
             return id > cluster.self; // it is withdrawn instead
         });
+    }
+
+    /// Returns the learners that a follower is known to reach. The leader's links do not count once it has stopped.
+    private static List<Long> learnersOfFollowers(Cluster cluster) {
+        var reachedByOthers = cluster.followers.stream()
+                .flatMap(id -> Stream.ofNullable(cluster.reports.get(id)))
+                .flatMap(report -> report.connected().stream());
+        return Stream.concat(cluster.reports.keySet().stream(), reachedByOthers)
+                .filter(id -> id != cluster.leader && !cluster.followers.contains(id))
+                .toList();
     }
 }

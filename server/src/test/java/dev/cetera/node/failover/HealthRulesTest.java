@@ -64,6 +64,8 @@ class HealthRulesTest {
             5, '',  '',  25 35, false, 5,  ''
             5, '',  '',  23 46, false, '', ''
             5, 5,   '',  23 46, false, 35, ''
+            5, '',  '',  23 16 46 56,    false, 3,  ''
+            5, '',  '',  23 26 36 46 56, false, '', ''
             """)
     void aWithdrawnMemberFailsHealthOnlyWhereEtcdWould(
             int voters,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.lab.DedicatedPool;
 import dev.cetera.lab.sim.DiskCondition;
 import dev.cetera.lab.sim.runner.SimCommand;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
@@ -44,11 +45,35 @@ class ReadinessSimulationTest {
     }
 
     @Test
+    void readinessHoldsIfOnlyTheEndsOfACutLinkReachALearner() {
+        assertThat(stopsMembers(withCutLearner(0, 3, 4)))
+                .as("the voters promise that any one can stop")
+                .isFalse();
+    }
+
+    @Test
+    void aLearnerThatOnlyTheLeaderReachesWithdrawsNoVoter() {
+        assertThat(stopsMembers(withCutLearner(1, 2, 3, 4)))
+                .as("the voters promise that any one can stop")
+                .isTrue();
+    }
+
+    @Test
     @Tag("release")
     @Timeout(value = 60, unit = TimeUnit.MINUTES)
     void readinessHoldsForEachPairOfFaultsAndManySamples() {
         check(FaultStates.ofThreeVoters(2));
         check(LongStream.range(0, 200).mapToObj(FaultStates::sample).toList());
+    }
+
+    /// Returns five voters with a cut between two followers, and a learner that is cut off from the given voters.
+    private static FaultState withCutLearner(int... voters) {
+        var faults = new ArrayList<FaultState.Fault>();
+        faults.add(new FaultState.Link(1, 2, FaultState.LinkCondition.CUT));
+        for (int voter : voters) {
+            faults.add(new FaultState.Link(voter, 5, FaultState.LinkCondition.CUT));
+        }
+        return new FaultState(5, 1, faults, FaultState.Load.STEADY, 108);
     }
 
     private static void check(List<FaultState> states) {
