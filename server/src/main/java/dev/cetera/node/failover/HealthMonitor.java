@@ -243,7 +243,8 @@ final class HealthMonitor {
                 raft.confState().voters().stream().filter(id -> id != leader).toList(),
                 links.reports(),
                 cutLinks,
-                cutLinks.stream().anyMatch(links::wasLeaderCut));
+                cutLinks.stream().anyMatch(links::wasLeaderCut),
+                links.cutLearners());
         var disks =
                 new HealthRules.Disks(backend.commitTicks(), backend.stalledTicks(), entryWaitTicks(), reliability());
         return new Assessment(

@@ -4,7 +4,6 @@ import dev.cetera.node.Assessment.Probes;
 import dev.cetera.node.Assessment.Verdict;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /// Decides which probes a member passes. Stateless.
 ///
@@ -34,6 +33,7 @@ final class HealthRules {
     /// @param commits false if it has no leader that commits
     /// @param followers the voters other than the leader
     /// @param wasLeaderCut whether one of `cutLinks` has been a link of the leader while it was cut
+    /// @param cutLearners the learners that only some of the followers reach
     record Cluster(
             long self,
             long leader,
@@ -41,7 +41,8 @@ final class HealthRules {
             List<Long> followers,
             Map<Long, HealthReport> reports,
             List<Long> cutLinks,
-            boolean wasLeaderCut) {}
+            boolean wasLeaderCut,
+            List<Long> cutLearners) {}
 
     private HealthRules() {}
 
@@ -100,19 +101,9 @@ final class HealthRules {
             var report = cluster.reports.get(id);
             if (report != null && report.reaches(id, reporting)) {
                 // It can succeed the leader. A handover needs its links to the learners too.
-                return report.canLead() && hasSpareLink && report.reaches(id, learnersOfFollowers(cluster));
+                return report.canLead() && hasSpareLink && report.reaches(id, cluster.cutLearners);
             }
             return id > cluster.self; // it is withdrawn instead
         });
-    }
-
-    /// Returns the learners that a follower is known to reach. The leader's links do not count once it has stopped.
-    private static List<Long> learnersOfFollowers(Cluster cluster) {
-        var reachedByOthers = cluster.followers.stream()
-                .flatMap(id -> Stream.ofNullable(cluster.reports.get(id)))
-                .flatMap(report -> report.connected().stream());
-        return Stream.concat(cluster.reports.keySet().stream(), reachedByOthers)
-                .filter(id -> id != cluster.leader && !cluster.followers.contains(id))
-                .toList();
     }
 }

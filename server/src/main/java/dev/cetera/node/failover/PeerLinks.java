@@ -31,7 +31,10 @@ final class PeerLinks {
         long acknowledged = NEVER;
 
         /// When the link was last not cut.
-        long intact;
+        long intact = now;
+
+        /// For a learner: when either all followers or none last reached it.
+        long reachedEqually = now;
 
         /// When one of its ends was last the leader.
         long led = NEVER;
@@ -134,7 +137,7 @@ final class PeerLinks {
             ids.addAll(current.learners());
             ids.removeIf(id -> id == self);
             links.keySet().retainAll(ids);
-            ids.forEach(id -> links.computeIfAbsent(id, _ -> new Link()).intact = now);
+            ids.forEach(id -> links.computeIfAbsent(id, _ -> new Link()));
         }
         links.forEach((id, link) -> {
             long match = raft.matchIndex(id);
@@ -146,7 +149,29 @@ final class PeerLinks {
             if (isConnected(id) || !anyReport(report -> report.connected().contains(id))) {
                 link.intact = now;
             }
+            if (!conf.learners().contains(id)
+                    || isReachedEqually(id, raft.status().leader())) {
+                link.reachedEqually = now;
+            }
         });
+    }
+
+    /// The leader's links do not count, because they are of no use once it has stopped.
+    private boolean isReachedEqually(long learner, long leader) {
+        boolean isReached = connected().contains(learner);
+        return conf.voters().stream()
+                .filter(id -> id != leader)
+                .flatMap(id -> Stream.ofNullable(report(id)))
+                .allMatch(report -> report.connected().contains(learner) == isReached);
+    }
+
+    /// Returns the learners that this member, as a follower, and another follower lastingly disagree about reaching.
+    /// Their reports also differ for a moment whenever a learner starts or stops.
+    List<Long> cutLearners() {
+        return links.entrySet().stream()
+                .filter(entry -> now - entry.getValue().reachedEqually > thresholds.settle())
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     List<Long> peers() {

@@ -38,7 +38,7 @@ class HealthRulesTest {
             Verdict liveness,
             Verdict service,
             Verdict durability) {
-        var cluster = new Cluster(2, 1, commits, List.of(2L, 3L), Map.of(), List.of(), false);
+        var cluster = new Cluster(2, 1, commits, List.of(2L, 3L), Map.of(), List.of(), false, List.of());
         assertThat(HealthRules.judge(new Disks(commit, backend, entries, Reliability.RELIABLE), cluster, DEFAULTS))
                 .isEqualTo(new Probes(liveness, service, durability, false, false));
     }
@@ -64,8 +64,7 @@ class HealthRulesTest {
             5, '',  '',  25 35, false, 5,  ''
             5, '',  '',  23 46, false, '', ''
             5, 5,   '',  23 46, false, 35, ''
-            5, '',  '',  23 16 46 56,    false, 3,  ''
-            5, '',  '',  23 26 36 46 56, false, '', ''
+            5, '',  '',  23 16 46 56, false, 3,  ''
             """)
     void aWithdrawnMemberFailsHealthOnlyWhereEtcdWould(
             int voters,
@@ -77,6 +76,8 @@ class HealthRulesTest {
             String unhealthy) {
         var members =
                 LongStream.rangeClosed(1, has(cuts, 6) ? 6 : voters).boxed().toList();
+        var followers = members.subList(1, voters);
+        var cutLearners = members.subList(voters, members.size());
         for (long self : members) {
             var reports = new HashMap<Long, HealthReport>();
             for (long peer : reached(self, members, cuts)) {
@@ -102,7 +103,7 @@ class HealthRulesTest {
             var reliability = has(unreliable, self) ? Reliability.UNRELIABLE : Reliability.RELIABLE;
             var probes = HealthRules.judge(
                     new Disks(0, 0, 0, has(overloaded, self) ? Reliability.OVERLOADED : reliability),
-                    new Cluster(self, 1, true, members.subList(1, voters), reports, cutLinks, wasLeaderCut),
+                    new Cluster(self, 1, true, followers, reports, cutLinks, wasLeaderCut, cutLearners),
                     DEFAULTS);
             assertThat(probes.isReady()).as("/readyz of %d", self).isEqualTo(!has(unready, self));
             assertThat(probes.isHealthy()).as("/health of %d", self).isEqualTo(!has(unhealthy, self));

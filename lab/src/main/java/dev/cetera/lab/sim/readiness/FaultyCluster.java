@@ -68,6 +68,10 @@ final class FaultyCluster implements Host.Environment, Network.Tap, AutoCloseabl
         return hosts.subList(0, state.voters());
     }
 
+    List<Host> learners() {
+        return hosts.subList(state.voters(), hosts.size());
+    }
+
     /// Starts all members, without faults.
     void start() throws Exception {
         for (int i = 0; i < state.voters(); i++) {
