@@ -6,15 +6,18 @@ import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.RSAPrivateKeySpec;
+import java.security.spec.RSAPublicKeySpec;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /// One block of a PEM file, and the parser of its certificate or private key. Immutable.
@@ -29,6 +32,7 @@ public record Pem(String type, byte[] der) {
     private static final Pattern BLOCK =
             Pattern.compile("-----BEGIN ([^-\\r\\n]+)-----((?:[^-]++|-(?!----))*+)-----END \\1-----");
     private static final Pattern HEADER_OR_SPACE = Pattern.compile("(?m)^.*:.*$|\\s");
+    private static final Pattern SPACE = Pattern.compile("\\s");
     private static final int LINE_LENGTH = 64;
 
     /// DER of `SEQUENCE { OID 1.2.840.113549.1.1.1, NULL }`.
@@ -47,11 +51,20 @@ public record Pem(String type, byte[] der) {
 
     /// Returns all blocks in order. Text between blocks is ignored, and a damaged block is skipped, as in Go.
     public static List<Pem> blocks(byte[] file) {
+        return blocks(file, HEADER_OR_SPACE);
+    }
+
+    /// Like `blocks`, but skips each block that has headers, as Go does among the system's CAs.
+    public static List<Pem> blocksWithoutHeaders(byte[] file) {
+        return blocks(file, SPACE); // the colon of a header is invalid in Base64
+    }
+
+    private static List<Pem> blocks(byte[] file, Pattern ignoredText) {
         var blocks = new ArrayList<Pem>();
         var block = BLOCK.matcher(new String(file, StandardCharsets.ISO_8859_1));
         while (block.find()) {
             try {
-                var base64 = HEADER_OR_SPACE.matcher(block.group(2)).replaceAll("");
+                var base64 = ignoredText.matcher(block.group(2)).replaceAll("");
                 blocks.add(new Pem(block.group(1), Base64.getDecoder().decode(base64)));
             } catch (IllegalArgumentException e) {
                 // Skipped.
@@ -77,10 +90,7 @@ public record Pem(String type, byte[] der) {
         List<Der> fields;
         try {
             fields = Der.parse(der).children();
-            var rsa =
-                    fields.size() > 2 && Arrays.equals(encodeElement(SEQUENCE, fields.get(1).content), RSA_ALGORITHM_ID)
-                            ? Der.parse(fields.get(2).content).children()
-                            : fields;
+            var rsa = rsaFields(fields);
             if (rsa.size() == MULTI_PRIME_RSA_FIELDS) {
                 // The JDK parses two primes only, but can sign with the modulus and the private exponent.
                 var modulus = new BigInteger(1, rsa.get(1).content);
@@ -103,6 +113,29 @@ public record Pem(String type, byte[] der) {
                                 encodeElement(OCTET_STRING, der));
                     default -> der;
                 });
+    }
+
+    /// Returns the public key of an RSA private key with more than two primes, which [#privateKey] does not retain.
+    /// Empty for any other key.
+    public Optional<PublicKey> multiPrimePublicKey() throws GeneralSecurityException {
+        try {
+            var rsa = rsaFields(Der.parse(der).children());
+            if (rsa.size() != MULTI_PRIME_RSA_FIELDS) {
+                return Optional.empty();
+            }
+            var spec =
+                    new RSAPublicKeySpec(new BigInteger(1, rsa.get(1).content), new BigInteger(1, rsa.get(2).content));
+            return Optional.of(KeyFactory.getInstance("RSA").generatePublic(spec));
+        } catch (VerificationException e) {
+            throw new GeneralSecurityException("malformed private key", e);
+        }
+    }
+
+    /// Unwraps the fields of an RSA key in PKCS#8, and returns those of any other encoding unchanged.
+    private static List<Der> rsaFields(List<Der> fields) throws VerificationException {
+        return fields.size() > 2 && Arrays.equals(encodeElement(SEQUENCE, fields.get(1).content), RSA_ALGORITHM_ID)
+                ? Der.parse(fields.get(2).content).children()
+                : fields;
     }
 
     private static PrivateKey parsePkcs8(byte[] der) throws GeneralSecurityException {

@@ -40,6 +40,13 @@ final class KeyFiles {
         }
     }
 
+    /// Returns the public key that belongs to the private key in a file.
+    static PublicKey derivedPublicKey(String privatePath) throws IOException, GeneralSecurityException {
+        var block = block(privatePath, "private");
+        var multiPrimeKey = block.multiPrimePublicKey();
+        return multiPrimeKey.isPresent() ? multiPrimeKey.get() : PublicKeys.of(block.privateKey());
+    }
+
     /// Returns an HMAC secret: all bytes of the file, including a final newline, as in etcd.
     static byte[] secret(String path) throws IOException {
         try {

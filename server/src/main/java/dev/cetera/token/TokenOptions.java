@@ -131,7 +131,7 @@ public final class TokenOptions {
         if (!publicFile.isEmpty()) {
             publicKey = KeyFiles.publicKey(publicFile);
         } else if (privateKey != null) {
-            publicKey = PublicKeys.of(privateKey);
+            publicKey = KeyFiles.derivedPublicKey(privateFile);
         } else {
             throw invalid("neither pub-key nor priv-key is given");
         }

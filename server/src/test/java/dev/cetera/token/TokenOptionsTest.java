@@ -58,6 +58,18 @@ class TokenOptionsTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"rsa-three-primes.pem, RS256", "rsa-three-primes-pkcs1.pem, PS256"})
+    void publicKeyIsDerivedFromAnRsaKeyOfThreePrimes(String key, String method) throws Exception {
+        var derived = provider("jwt,priv-key=" + file(key) + ",sign-method=" + method);
+        var token = requireNonNull(derived.issue("u", 1)).signedToken();
+
+        assertThat(derived.verify(token)).isEqualTo(new Claim("u", 1));
+        assertThat(provider(jwt("rsa-three-primes-public.pem", key, ",sign-method=" + method))
+                        .verify(token))
+                .isEqualTo(new Claim("u", 1));
+    }
+
     /// The tokens come from a member with the same keys: RS256, RS384, PS256 with its long salt, and others.
     @Test
     void tokensThatEtcd33IssuedAreRead() throws Exception {
