@@ -70,7 +70,9 @@ public final class GoCaBundles {
     private static void read(Path file, Set<Path> seenFiles, Set<X509Certificate> certificates) {
         List<Pem> blocks;
         try (var in = Files.newInputStream(file)) {
-            blocks = seenFiles.add(file.toRealPath()) ? Pem.blocks(in.readNBytes(MAX_FILE_BYTES)) : List.of();
+            blocks = seenFiles.add(file.toRealPath())
+                    ? Pem.blocksWithoutHeaders(in.readNBytes(MAX_FILE_BYTES))
+                    : List.of();
         } catch (IOException e) {
             return;
         }

@@ -1,13 +1,16 @@
 package dev.cetera.ctl.backup.store;
 
-import java.io.BufferedInputStream;
+import dev.cetera.x509.Pem;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
+import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
@@ -46,8 +49,18 @@ public final class S3HttpService implements SdkHttpService {
         }
     }
 
+    /// Drops the PEM blocks that have headers, as Go does. A file in DER is returned unchanged.
+    private static byte[] withoutHeaderBlocks(byte[] bundle) {
+        return Pem.blocks(bundle).isEmpty()
+                ? bundle
+                : Pem.blocksWithoutHeaders(bundle).stream()
+                        .map(Pem::text)
+                        .collect(Collectors.joining())
+                        .getBytes(StandardCharsets.US_ASCII);
+    }
+
     private static TrustManager[] trustManagers(Path bundle) throws IOException {
-        try (var in = new BufferedInputStream(Files.newInputStream(bundle))) {
+        try (var in = new ByteArrayInputStream(withoutHeaderBlocks(Files.readAllBytes(bundle)))) {
             var store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);
             for (var certificate : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
