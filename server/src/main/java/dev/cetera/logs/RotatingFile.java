@@ -26,7 +26,8 @@ import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /// A log file that is renamed when it is full, with etcd's names: `etcd.log` becomes
-/// `etcd-2026-11-22T09-30-01.042.log`. Files with other names are never touched.
+/// `etcd-2026-11-22T09-30-01.042.log`. Files with other names are never touched. The next file and a compressed one
+/// get the mode and the owner of the file that they replace.
 ///
 /// Confined to the "log" thread, except for the cleanup of old files, which is guarded by this object's lock.
 public final class RotatingFile implements LogOutput {
@@ -141,7 +142,14 @@ public final class RotatingFile implements LogOutput {
         // Keep the names distinct if two rotations fall in the same millisecond.
         lastRotation = Instant.ofEpochMilli(Math.max(clock.millis(), lastRotation.toEpochMilli() + 1));
         if (Files.exists(path)) {
+            var access = FileAccess.of(path);
             Files.move(path, path.resolveSibling(stem + timestampFormat.format(lastRotation) + extension));
+            try {
+                createPrivate(path);
+                access.applyTo(path);
+            } catch (FileAlreadyExistsException _) {
+                // Another program has created it.
+            }
         }
         cleaner.execute(this::cleanUpBackups);
     }
@@ -199,6 +207,7 @@ public final class RotatingFile implements LogOutput {
             try (var archive = new GZIPOutputStream(Files.newOutputStream(tempFile))) {
                 Files.copy(file, archive);
             }
+            FileAccess.of(file).applyTo(tempFile);
             Files.move(tempFile, Path.of(file + GZIP), StandardCopyOption.REPLACE_EXISTING);
         } finally {
             Files.deleteIfExists(tempFile);

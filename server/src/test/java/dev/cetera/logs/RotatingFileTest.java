@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -16,6 +17,8 @@ import java.util.List;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class RotatingFileTest {
     @TempDir
@@ -49,6 +52,25 @@ final class RotatingFileTest {
         try (var in = new GZIPInputStream(Files.newInputStream(dir.resolve(archive)))) {
             assertThat(new String(in.readAllBytes(), StandardCharsets.UTF_8)).isEqualTo("one\n");
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void rotationAndCompressionKeepTheModeAndTheOwner(boolean compress) throws IOException {
+        var log = Files.writeString(dir.resolve("etcd.log"), "old\n");
+        Files.setPosixFilePermissions(log, PosixFilePermissions.fromString("rw-rw-r--"));
+        if (Files.getAttribute(log, "unix:uid").equals(0)) { // only root can give a file away
+            Files.setAttribute(log, "unix:uid", 61234);
+            Files.setAttribute(log, "unix:gid", 4);
+        }
+        var access = Files.readAttributes(log, "unix:mode,uid,gid");
+
+        write(new Policy(4, Duration.ZERO, 0, compress), "one\n", "two\n");
+
+        assertThat(dir.toFile().listFiles())
+                .hasSize(3)
+                .allSatisfy(file -> assertThat(Files.readAttributes(file.toPath(), "unix:mode,uid,gid"))
+                        .isEqualTo(access));
     }
 
     @Test
