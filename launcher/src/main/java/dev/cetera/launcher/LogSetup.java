@@ -73,7 +73,7 @@ final class LogSetup {
         var rotation = options.rotation();
         try {
             if (rotation == null) {
-                return LogOutput.of(new FileOutputStream(name, true));
+                return LogOutput.of(new FileOutputStream(LogFileUrl.toFileName(name), true));
             }
             return new RotatingFile(
                     Path.of(name),

@@ -85,6 +85,14 @@ final class ProgramLogTest {
     }
 
     @Test
+    void aFileUrlNamesTheLogFile() throws IOException {
+        try (var program = start("--log-outputs=file://" + dir + "/etcd%20log,stderr")) {
+            program.awaitOutput(READY);
+        }
+        assertThat(dir.resolve("etcd log")).content().contains(READY);
+    }
+
+    @Test
     void theVersionAndBothLogFormatsNameTheCommitOfTheBuild() throws IOException {
         var recorded =
                 Files.readString(Path.of("target/cetera-commit.properties")).replace("commit=", "");
