@@ -5,6 +5,7 @@ import dev.cetera.config.Config;
 import dev.cetera.config.Config.TickAdvance;
 import dev.cetera.config.Url;
 import dev.cetera.disk.Disk;
+import dev.cetera.disk.MemberOwner;
 import dev.cetera.disk.Reclaimer;
 import dev.cetera.heap.HeapPool;
 import dev.cetera.logs.Log;
@@ -117,7 +118,10 @@ final class DiskMember implements NodeFactory.RunningMember {
         try {
             var tuning = new Tuning(config.settings());
             member = MemberRuntime.start(
-                    tuning.disk(reclaimer.disk()), memberConfig, changeListener, tuning.environment(environment));
+                    tuning.disk(MemberOwner.of(memberConfig.memberDir()).decorate(reclaimer.disk())),
+                    memberConfig,
+                    changeListener,
+                    tuning.environment(environment));
             var limits =
                     new RpcLimits(config.limits().maxTxnOps(), config.limits().maxRequestBytes());
             var interceptors = new Interceptors(
@@ -172,10 +176,15 @@ final class DiskMember implements NodeFactory.RunningMember {
     /// Returns null if the member has a WAL, or if its directory cannot be read, which the start then reports.
     static @Nullable FirstStart firstStart(Config config) {
         try {
-            return isNew(config) ? new FirstStart(Disk.real(), memberConfig(config)) : null;
+            return isNew(config) ? new FirstStart(disk(memberConfig(config)), memberConfig(config)) : null;
         } catch (IOException _) {
             return null;
         }
+    }
+
+    /// Returns the disk for writing to the directory of a member outside its engine.
+    static Disk disk(MemberConfig config) {
+        return MemberOwner.of(config.memberDir()).decorate(Disk.real());
     }
 
     static MemberConfig memberConfig(Config config) {

@@ -4,7 +4,6 @@ import dev.cetera.cluster.Member;
 import dev.cetera.config.Clustering;
 import dev.cetera.config.Config;
 import dev.cetera.config.MemberSetting;
-import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.http.HttpRouter;
 import dev.cetera.http.Response;
@@ -57,14 +56,14 @@ final class JoinStep {
     static Cetera start(Config config, ClientSockets sockets, BooleanSupplier cancelled, Starter starter)
             throws IOException {
         var actions = new ConcurrentLinkedQueue<AutopilotAction>();
+        var memberConfig = DiskMember.memberConfig(config);
         var environment = new Joiner.Environment(
-                Disk.real(),
+                DiskMember.disk(memberConfig),
                 WalOptions.DEFAULTS,
                 TimeSource.system(),
                 new SecureRandom(),
                 actions::add,
                 request -> JoinSignatures.sign(config, request));
-        var memberConfig = DiskMember.memberConfig(config);
         var damageReason = "";
         while (true) {
             var joiner = Joiner.open(memberConfig, environment, damageReason);
@@ -95,8 +94,9 @@ final class JoinStep {
     static void recordFailure(Config config, Throwable failure, List<Member> members) {
         try {
             if (isRepairable(config, failure)) {
+                var memberConfig = DiskMember.memberConfig(config);
                 Damage.record(
-                        Disk.real(), DiskMember.memberConfig(config), String.valueOf(failure.getMessage()), members);
+                        DiskMember.disk(memberConfig), memberConfig, String.valueOf(failure.getMessage()), members);
             }
         } catch (IOException e) {
             LOG.error("cannot record the damage for the next start (" + IoErrors.describe(e) + ")");

@@ -1,6 +1,5 @@
 package dev.cetera.embed;
 
-import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.logs.Log;
 import dev.cetera.node.Node;
@@ -118,7 +117,7 @@ final class RecoveryWatcher implements AutoCloseable {
         var refusal = plan.refusal();
         boolean accepted = request.execute() && refusal.isEmpty();
         if (accepted) {
-            AcceptedRecovery.accept(Disk.real(), config.memberDir(), plan);
+            AcceptedRecovery.accept(DiskMember.disk(config), config.memberDir(), plan);
             plan.describe().lines().filter(line -> !line.isEmpty()).forEach(line -> LOG.warning("recovery: " + line));
         } else if (request.execute()) {
             LOG.warning("refused the request for a recovery: " + refusal);

@@ -2,6 +2,7 @@ package dev.cetera.embed;
 
 import dev.cetera.config.MemberSetting;
 import dev.cetera.disk.IoErrors;
+import dev.cetera.disk.OpenMode;
 import dev.cetera.logs.Log;
 import dev.cetera.node.apply.RemovalHandler;
 import dev.cetera.node.spi.MemberConfig;
@@ -16,7 +17,7 @@ record RemovalMarker(MemberConfig config) {
         var file = config.memberDir().resolve(RemovalHandler.MARKER_FILE);
         try {
             if (isRemoved) {
-                Files.write(file, new byte[0]);
+                DiskMember.disk(config).open(file, OpenMode.CREATE).close();
             } else {
                 Files.deleteIfExists(file);
             }

@@ -2,10 +2,14 @@ package dev.cetera.tls;
 
 import dev.cetera.ca.ClusterCa;
 import dev.cetera.ca.PrivateFiles;
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.MemberOwner;
+import dev.cetera.disk.OpenMode;
 import dev.cetera.logs.Log;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -101,10 +105,18 @@ final class CaHistory {
 
     /// Writes the file if there are new facts, unless the member has yet to create its directory.
     synchronized void store() {
-        if (facts.equals(storedFacts) || !Files.isDirectory(droppedFile.resolveSibling("."))) {
+        var memberDir = droppedFile.resolveSibling(".");
+        if (facts.equals(storedFacts) || !Files.isDirectory(memberDir)) {
             return;
         }
         try {
+            if (!Files.exists(droppedFile, LinkOption.NOFOLLOW_LINKS)) {
+                // An empty file has no facts, and its replacement keeps its owner.
+                MemberOwner.of(memberDir)
+                        .decorate(Disk.real())
+                        .open(droppedFile, OpenMode.CREATE)
+                        .close();
+            }
             PrivateFiles.replace(droppedFile, String.join("\n", facts) + "\n");
             storedFacts = Set.copyOf(facts);
         } catch (IOException e) {

@@ -5,6 +5,7 @@ import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
 import dev.cetera.disk.Disk;
+import dev.cetera.disk.MemberOwner;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -205,6 +206,7 @@ public record RecoveryFiles(Path memberDir) {
                     // The operator may be another user than the member.
                     attributes.setPermissions(PosixFilePermissions.fromString("rw-r--r--"));
                 }
+                MemberOwner.of(memberDir).assignTo(temporary);
                 channel.force(true);
             }
             Files.move(temporary, memberDir.resolve(name), StandardCopyOption.ATOMIC_MOVE);

@@ -104,6 +104,7 @@ final class Posix {
         static final MemorySegment MUNMAP = find("munmap");
         static final MemorySegment MLOCK = find("mlock");
         static final MemorySegment MADVISE = find("madvise");
+        static final MemorySegment GETEUID = find("geteuid");
         static final MemorySegment STRERROR = find("strerror");
 
         private static MemorySegment find(String name) {
@@ -136,6 +137,11 @@ final class Posix {
         boolean failed() {
             return value < 0;
         }
+    }
+
+    /// Returns whether the effective user of this process is root.
+    static boolean isRoot() {
+        return callOnce(Handles.returningInt(Handles.GETEUID)).value == 0;
     }
 
     /// Opens a file and returns its descriptor.
