@@ -20,6 +20,7 @@ import java.security.cert.X509Certificate;
 import java.security.interfaces.RSAKey;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -29,8 +30,8 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/// Builds TLS contexts from files that may change. Each handshake checks the files for changes; if the new content is
-/// unusable, the previous context stays in use.
+/// Builds TLS contexts from files that may change. Each new connection checks the files, and after a change resumes no
+/// earlier session. If the new content is unusable, the previous content stays in use.
 public final class TlsContexts {
     private static final System.Logger LOG = System.getLogger("dev.cetera.client");
     private static final byte[] KEY_CHECK_MESSAGE = "whose key is it".getBytes(StandardCharsets.US_ASCII);
@@ -59,22 +60,45 @@ public final class TlsContexts {
             @Nullable Path keyFile,
             Checks checks,
             String serverName) {
-        try {
-            var context = SSLContext.getInstance("TLS");
-            KeyManager[] keys = certFile == null || keyFile == null
-                    ? null
-                    : new KeyManager[] {
-                        new ClientKeyManager(reloading(
-                                List.of(certFile, keyFile),
-                                () -> checkedIdentity(readCertificates(certFile), key(keyFile))))
-                    };
-            var files = caFile == null ? List.<Path>of() : List.of(caFile);
-            var trust = new ServerTrustManager(
-                    checks == Checks.NONE ? null : reloading(files, () -> loadVerifier(caFile, extraCas)), serverName);
-            context.init(keys, new TrustManager[] {trust}, null);
-            return context;
-        } catch (GeneralSecurityException e) {
-            throw new IllegalArgumentException("cannot initialize TLS: " + e.getMessage(), e);
+        var identity = certFile == null || keyFile == null
+                ? null
+                : reloading(
+                        List.of(certFile, keyFile), () -> checkedIdentity(readCertificates(certFile), key(keyFile)));
+        var caFiles = caFile == null ? List.<Path>of() : List.of(caFile);
+        var verifier = checks == Checks.NONE ? null : reloading(caFiles, () -> loadVerifier(caFile, extraCas));
+        return ReplaceableSslContext.following(
+                () -> new Contents(identity == null ? null : identity.now(), verifier == null ? null : verifier.now()),
+                contents -> contents.newContext(serverName));
+    }
+
+    /// What the files held at one time. Each reload yields an unequal value.
+    ///
+    /// @param verifier null to accept any certificate
+    private record Contents(
+            @Nullable Identity identity, @Nullable CertificateVerifier verifier) {
+        SSLContext newContext(String serverName) {
+            try {
+                var context = SSLContext.getInstance("TLS");
+                context.init(
+                        identity == null ? null : new KeyManager[] {new ClientKeyManager(identity)},
+                        new TrustManager[] {new ServerTrustManager(verifier, serverName)},
+                        null);
+                return context;
+            } catch (GeneralSecurityException e) {
+                throw new IllegalArgumentException("cannot initialize TLS: " + e.getMessage(), e);
+            }
+        }
+
+        // The generated methods would be linked in the first handshake, which takes a new JVM about 15 ms.
+        @Override
+        @SuppressWarnings("ReferenceEquality")
+        public boolean equals(@Nullable Object object) {
+            return object instanceof Contents other && identity == other.identity && verifier == other.verifier;
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(identity, verifier);
         }
     }
 
@@ -86,26 +110,13 @@ public final class TlsContexts {
     /// @throws IllegalArgumentException if the file cannot be loaded
     public static SSLContext derivedFrom(
             Path file, ReloadingFiles.Loader<Credentials, Exception> loader, Checks checks) {
-        var files = List.of(file);
-
-        var keys = new ClientKeyManager(reloading(files, () -> {
-            var current = loader.read();
-            return new Identity(current.chain().toArray(new X509Certificate[0]), current.key());
-        }));
-        var trust = new ServerTrustManager(
-                checks == Checks.NONE
-                        ? null
-                        : reloading(
-                                files,
-                                () -> new CertificateVerifier(loader.read().cas())),
-                "");
-        try {
-            var context = SSLContext.getInstance("TLS");
-            context.init(new KeyManager[] {keys}, new TrustManager[] {trust}, null);
-            return context;
-        } catch (GeneralSecurityException e) {
-            throw new IllegalArgumentException("cannot initialize TLS: " + e.getMessage(), e);
-        }
+        var contents = reloading(List.of(file), () -> {
+            var credentials = loader.read();
+            return new Contents(
+                    new Identity(credentials.chain().toArray(new X509Certificate[0]), credentials.key()),
+                    checks == Checks.NONE ? null : new CertificateVerifier(credentials.cas()));
+        });
+        return ReplaceableSslContext.following(contents::now, current -> current.newContext(""));
     }
 
     /// Whether members' certificates are verified.
@@ -190,9 +201,9 @@ public final class TlsContexts {
     /// Presents the client's only certificate, whichever issuers the server accepts.
     private static final class ClientKeyManager extends X509ExtendedKeyManager {
         private static final String ALIAS = "client";
-        private final ReloadingFiles<Identity> identity;
+        private final Identity identity;
 
-        ClientKeyManager(ReloadingFiles<Identity> identity) {
+        ClientKeyManager(Identity identity) {
             this.identity = identity;
         }
 
@@ -225,28 +236,28 @@ public final class TlsContexts {
 
         @Override
         public X509Certificate[] getCertificateChain(String alias) {
-            return identity.now().chain();
+            return identity.chain();
         }
 
         @Override
         public PrivateKey getPrivateKey(String alias) {
-            return identity.now().key();
+            return identity.key();
         }
     }
 
     /// Verifies server certificates against the CAs; accepts any certificate if there is no trust source.
     private static final class ServerTrustManager extends X509ExtendedTrustManager {
-        private final @Nullable ReloadingFiles<CertificateVerifier> verifier;
+        private final @Nullable CertificateVerifier verifier;
         private final String serverName;
 
-        ServerTrustManager(@Nullable ReloadingFiles<CertificateVerifier> verifier, String serverName) {
+        ServerTrustManager(@Nullable CertificateVerifier verifier, String serverName) {
             this.serverName = serverName;
             this.verifier = verifier;
         }
 
         private void verify(X509Certificate[] chain, @Nullable String host) throws CertificateException {
             if (verifier != null) {
-                verifier.now().verifyServer(List.of(chain), serverName.isEmpty() ? host : serverName);
+                verifier.verifyServer(List.of(chain), serverName.isEmpty() ? host : serverName);
             }
         }
 
@@ -288,9 +299,7 @@ public final class TlsContexts {
 
         @Override
         public X509Certificate[] getAcceptedIssuers() {
-            return verifier == null
-                    ? new X509Certificate[0]
-                    : verifier.now().roots().toArray(new X509Certificate[0]);
+            return verifier == null ? new X509Certificate[0] : verifier.roots().toArray(new X509Certificate[0]);
         }
     }
 }
