@@ -3,7 +3,6 @@ package dev.cetera.listener;
 import dev.cetera.net.ConnectionLimit;
 import dev.cetera.net.TlsState;
 import dev.cetera.tls.ServerTls;
-import dev.cetera.tls.TlsException;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandler;
@@ -50,32 +49,22 @@ final class ClientCertVerifier extends ChannelInboundHandlerAdapter {
     }
 
     private void admit(ChannelHandlerContext ctx, SSLSession session) {
-        if (!tls.looksUpNames()) {
-            decide(ctx, session, check(ctx, session));
+        var verdict = tls.admit(session, ctx.channel().remoteAddress())
+                .handle((_, rejection) -> rejection == null ? null : rejection.getCause());
+        if (verdict.isDone()) {
+            decide(ctx, session, verdict.join());
             return;
         }
         ctx.channel().config().setAutoRead(false);
-        // DNS lookups block, so run the check off the event loop.
-        Thread.ofVirtual().name("tls-names").start(() -> {
-            var rejection = check(ctx, session);
-            ctx.executor().execute(() -> {
-                ctx.channel().config().setAutoRead(true);
-                decide(ctx, session, rejection);
-            });
-        });
+        var _ = verdict.thenAcceptAsync(
+                rejection -> {
+                    ctx.channel().config().setAutoRead(true);
+                    decide(ctx, session, rejection);
+                },
+                ctx.executor());
     }
 
-    /// Returns the reason to reject the connection, or null if it is accepted.
-    private @Nullable TlsException check(ChannelHandlerContext ctx, SSLSession session) {
-        try {
-            tls.admit(session, ctx.channel().remoteAddress());
-            return null;
-        } catch (TlsException e) {
-            return e;
-        }
-    }
-
-    private void decide(ChannelHandlerContext ctx, SSLSession session, @Nullable TlsException rejection) {
+    private void decide(ChannelHandlerContext ctx, SSLSession session, @Nullable Throwable rejection) {
         if (decided || ctx.isRemoved()) {
             return;
         }

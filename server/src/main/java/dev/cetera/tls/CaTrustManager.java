@@ -77,6 +77,11 @@ final class CaTrustManager extends X509ExtendedTrustManager {
         return new CaTrustManager(null, List.of(), AllowedNames.ANY);
     }
 
+    /// Returns the trusted CAs, including those of the system.
+    List<X509Certificate> roots() {
+        return verifier == null ? List.of() : verifier.roots();
+    }
+
     private void checkName(X509Certificate certificate) throws CertificateException {
         var rejection = allowedNames.rejection(certificate);
         if (rejection != null) {

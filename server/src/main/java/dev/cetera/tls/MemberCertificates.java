@@ -7,6 +7,7 @@ import dev.cetera.ca.Port;
 import dev.cetera.config.Config;
 import dev.cetera.logs.Log;
 import dev.cetera.x509.ReloadingFiles;
+import io.netty.handler.ssl.ClientAuth;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -94,7 +95,10 @@ public final class MemberCertificates {
     public ServerTls server(Port port, TlsPolicy policy, AllowedNames allowedNames) throws TlsException {
         return new ServerTls(
                 new RenewingContext<>(
-                        port, allowedNames, (certifiedKey, trust) -> ServerTls.mutual(certifiedKey, trust, policy)),
+                        port,
+                        allowedNames,
+                        (certifiedKey, trust) -> new ServerSessions(
+                                certifiedKey, trust, RevocationList.NONE, ClientAuth.REQUIRE, policy, clock)),
                 new ServerTls.Rules(allowedNames, Config.PeerAddress.ANY));
     }
 

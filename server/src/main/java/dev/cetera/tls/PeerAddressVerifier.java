@@ -1,57 +1,96 @@
 package dev.cetera.tls;
 
 import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.function.Function;
+import java.util.SequencedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /// Checks that a certificate matches the address its holder connects from. A certificate without IP addresses or DNS
 /// names matches any address. Otherwise one of its IP addresses must equal the remote address, or one of its DNS names
-/// must resolve to it. A wildcard name (`*.`) is compared with the reverse DNS names of the address. Lookups may block.
+/// must resolve to it. A wildcard name (`*.`) is compared with the reverse DNS names of the address.
+///
+/// All queries run at once, and the first match admits, so a query without a response delays only a rejection.
+/// Stateless.
 final class PeerAddressVerifier {
     private static final int SAN_DNS_NAME = 2;
     private static final int SAN_IP_ADDRESS = 7;
 
     private PeerAddressVerifier() {}
 
-    static void check(X509Certificate certificate, InetAddress remote) throws TlsException {
-        check(certificate, remote, address -> {
-            var aliases = HostsFile.names(address);
-            return matchesWildcard(hosts(certificate), address, _ -> aliases) || HostsFile.replacesDns()
-                    ? aliases
-                    : ReverseDns.of(address);
-        });
-    }
-
     /// Checks a certificate against the remote address.
     ///
-    /// @param lookup returns all reverse DNS names of an address
-    static void check(X509Certificate certificate, InetAddress remote, Function<InetAddress, List<String>> lookup)
-            throws TlsException {
-        var addresses = names(certificate, SAN_IP_ADDRESS);
-        var hosts = names(certificate, SAN_DNS_NAME);
-        var remoteIp = remote.getHostAddress();
-        if (addresses.stream().anyMatch(address -> isSameAddress(address, remote))) {
-            return;
+    /// @param lookups called only if the verdict depends on names
+    /// @return fails with a [TlsException] if the certificate does not match
+    static CompletableFuture<Void> check(
+            X509Certificate certificate, InetAddress remote, Supplier<NameLookups> lookups) {
+        var addresses = addresses(certificate);
+        var hosts = hosts(certificate);
+        if ((addresses.isEmpty() && hosts.isEmpty())
+                || addresses.stream().anyMatch(address -> isSameAddress(address, remote))) {
+            return CompletableFuture.completedFuture(null);
         }
         if (hosts.isEmpty()) {
-            if (!addresses.isEmpty()) {
-                throw new TlsException(
-                        "x509: certificate is valid for " + String.join(", ", addresses) + ", not " + remoteIp);
+            return CompletableFuture.failedFuture(new TlsException("x509: certificate is valid for "
+                    + String.join(", ", addresses) + ", not " + remote.getHostAddress()));
+        }
+        return checkNames(hosts, remote, lookups.get());
+    }
+
+    private static CompletableFuture<Void> checkNames(List<String> hosts, InetAddress remote, NameLookups lookups) {
+        var suffixes = new ArrayList<String>();
+        var forwardQueries = new LinkedHashMap<String, CompletableFuture<List<InetAddress>>>();
+        var matches = new ArrayList<CompletableFuture<Boolean>>();
+        for (var host : hosts) {
+            if (host.startsWith("*.")) {
+                suffixes.add(host.substring(1));
+            } else {
+                var query = forwardQueries.computeIfAbsent(host, lookups::addresses);
+                matches.add(query.thenApply(addresses -> addresses.contains(remote)));
             }
-            return;
         }
-        var reason = mismatchReason(hosts, remote);
-        if (reason != null && !matchesWildcard(hosts, remote, lookup)) {
-            throw new TlsException(
-                    "tls: \"" + remoteIp + "\" does not match any of DNSNames " + quoted(hosts) + reason);
+        // Without a wildcard, a reverse name adds nothing: it counts only if the forward query matches too.
+        if (!suffixes.isEmpty()) {
+            Predicate<String> isCovered = name -> suffixes.stream().anyMatch(name::endsWith);
+            for (var query : List.of(lookups.hostsFileNames(remote), lookups.canonicalName(remote))) {
+                matches.add(query.thenApply(names -> names.stream().anyMatch(isCovered)));
+            }
+            matches.add(lookups.ptrNames(remote)
+                    .thenCompose(names -> anyMatch(names.stream()
+                            .filter(isCovered)
+                            .map(name -> lookups.addresses(name).thenApply(addresses -> addresses.contains(remote)))
+                            .toList())));
         }
+        return anyMatch(matches)
+                .thenCompose(isMatch -> isMatch
+                        ? CompletableFuture.completedFuture(null)
+                        : CompletableFuture.failedFuture(new TlsException("tls: \"" + remote.getHostAddress()
+                                + "\" does not match any of DNSNames " + quoted(hosts) + lookupError(forwardQueries))));
+    }
+
+    /// Completes with true at the first true result, and with false once all have completed otherwise.
+    private static CompletableFuture<Boolean> anyMatch(List<CompletableFuture<Boolean>> matches) {
+        var result = new CompletableFuture<Boolean>();
+        var checks = matches.stream()
+                .map(match -> match.thenApply(isMatch -> isMatch && result.complete(true)))
+                .toArray(CompletableFuture<?>[]::new);
+        var _ = CompletableFuture.allOf(checks).whenComplete((_, _) -> result.complete(false));
+        return result;
+    }
+
+    /// Returns a suffix for the error message that names the last host without an address, if there is one.
+    private static String lookupError(SequencedMap<String, CompletableFuture<List<InetAddress>>> completedQueries) {
+        return completedQueries.reversed().entrySet().stream()
+                .filter(query -> query.getValue().join().isEmpty())
+                .map(query -> " (lookup " + query.getKey() + ": no such host)")
+                .findFirst()
+                .orElse("");
     }
 
     /// Returns the subject alternative names of one type.
@@ -84,43 +123,6 @@ final class PeerAddressVerifier {
         } catch (IllegalArgumentException e) {
             return false;
         }
-    }
-
-    /// Returns null if one of the names matches the address, and otherwise a possibly empty suffix for the error
-    /// message.
-    private static @Nullable String mismatchReason(List<String> hosts, InetAddress remote) {
-        var canonicalName = remote.getCanonicalHostName();
-        var reason = "";
-        for (var host : hosts) {
-            if (host.startsWith("*.") ? canonicalName.endsWith(host.substring(1)) : canonicalName.equals(host)) {
-                return null;
-            }
-        }
-        for (var host : hosts) {
-            if (host.startsWith("*.")) {
-                continue;
-            }
-            try {
-                if (Arrays.asList(InetAddress.getAllByName(host)).contains(remote)) {
-                    return null;
-                }
-            } catch (UnknownHostException e) {
-                reason = " (lookup " + host + ": no such host)";
-            }
-        }
-        return reason;
-    }
-
-    /// Returns whether a reverse DNS name of `remote` matches one of the wildcard names.
-    private static boolean matchesWildcard(
-            List<String> hosts, InetAddress remote, Function<InetAddress, List<String>> lookup) {
-        var suffixes = hosts.stream()
-                .filter(host -> host.startsWith("*."))
-                .map(host -> host.substring(1))
-                .toList();
-        return !suffixes.isEmpty()
-                && lookup.apply(remote).stream()
-                        .anyMatch(name -> suffixes.stream().anyMatch(name::endsWith));
     }
 
     static String quoted(List<String> names) {

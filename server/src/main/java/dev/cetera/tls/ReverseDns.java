@@ -1,37 +1,21 @@
 package dev.cetera.tls;
 
 import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Hashtable;
 import java.util.List;
 import javax.naming.Context;
 import javax.naming.NamingException;
 import javax.naming.directory.InitialDirContext;
 
-/// Finds all names that an address resolves to and that resolve back to it. The JDK's lookup returns one arbitrary
-/// name, but a pod, for example, has a name for each service in front of it. A lookup may block for a few seconds.
+/// Queries all PTR records of an address. The JDK's lookup returns one arbitrary name, but a pod, for example, has a
+/// name for each service in front of it. Stateless; a query may block for a few seconds.
 final class ReverseDns {
     private ReverseDns() {}
 
-    static List<String> of(InetAddress address) {
-        return ptrRecords(address).stream()
-                .filter(name -> resolvesTo(name, address))
-                .toList();
-    }
-
-    private static boolean resolvesTo(String name, InetAddress address) {
-        try {
-            return Arrays.asList(InetAddress.getAllByName(name)).contains(address);
-        } catch (UnknownHostException e) {
-            return false;
-        }
-    }
-
     // JNDI is the JDK's only API for PTR records, and its DNS provider does not deserialize objects from responses.
     @SuppressWarnings({"BanJNDI", "JdkObsolete"})
-    private static List<String> ptrRecords(InetAddress address) {
+    static List<String> ptrRecords(InetAddress address) {
         var settings = new Hashtable<String, String>();
         settings.put(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory");
         settings.put(Context.PROVIDER_URL, "dns:");

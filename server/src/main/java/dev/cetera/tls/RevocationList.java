@@ -43,7 +43,8 @@ final class RevocationList {
         return list;
     }
 
-    private synchronized Set<BigInteger> serials() throws TlsException {
+    /// Returns the revoked serial numbers, as the same instance until the file changes.
+    synchronized Set<BigInteger> serials() throws TlsException {
         if (path.isEmpty()) {
             return Set.of();
         }

@@ -4,15 +4,15 @@ import dev.cetera.config.Config;
 import dev.cetera.config.Config.PeerAddress;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ClientAuth;
-import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.security.cert.Certificate;
-import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -27,8 +27,8 @@ public final class ServerTls {
     private final Rules rules;
     private final Function<X509Certificate, Runnable> observer;
 
-    /// The material for the next connection.
-    private final Supplier<Material> materialSupplier;
+    /// The contexts and sessions for the next connection.
+    private final Supplier<ServerSessions> sessions;
 
     /// The requirements for a client certificate in addition to a trusted chain. Immutable.
     ///
@@ -44,78 +44,49 @@ public final class ServerTls {
         HTTP_1_AND_2
     }
 
-    record Material(
-            SslContext http1,
-            SslContext http1And2,
-            CaTrustManager trust,
-            RevocationList revocations,
-            ClientAuth auth) {}
-
-    ServerTls(Supplier<Material> materialSupplier, Rules rules) {
-        this(materialSupplier, rules, _ -> () -> {});
+    ServerTls(Supplier<ServerSessions> sessions, Rules rules) {
+        this(sessions, rules, _ -> () -> {});
     }
 
-    private ServerTls(Supplier<Material> materialSupplier, Rules rules, Function<X509Certificate, Runnable> observer) {
+    private ServerTls(Supplier<ServerSessions> sessions, Rules rules, Function<X509Certificate, Runnable> observer) {
         this.observer = observer;
-        this.materialSupplier = materialSupplier;
+        this.sessions = sessions;
         this.rules = rules;
     }
 
     /// Loads the TLS files.
     public static ServerTls open(Config.Tls tlsConfig, TlsPolicy policy, Rules rules) throws TlsException {
-        var files = SslContexts.files(tlsConfig);
+        return open(tlsConfig, policy, rules, InstantSource.system());
+    }
+
+    /// Loads the TLS files. The clock only decides when sessions end; certificates are verified by the system's.
+    static ServerTls open(Config.Tls tlsConfig, TlsPolicy policy, Rules rules, InstantSource clock)
+            throws TlsException {
         var revocations = RevocationList.open(tlsConfig.revoked());
+        var auth = SslContexts.requiresClientCertificate(tlsConfig) ? ClientAuth.REQUIRE : ClientAuth.NONE;
         var isFirst = new AtomicBoolean(true);
-        return new ServerTls(
-                PemFiles.reloading(files, () -> read(tlsConfig, policy, rules, revocations, isFirst.getAndSet(false)))
-                        ::now,
-                rules);
+        var files = PemFiles.reloading(SslContexts.files(tlsConfig), () -> {
+            var certifiedKey = CertifiedKey.read(tlsConfig.certificate(), tlsConfig.key());
+            var trust = CaTrustManager.of(SslContexts.caFiles(tlsConfig), rules.names(), isFirst.getAndSet(false));
+            return new ServerSessions(certifiedKey, trust, revocations, auth, policy, clock);
+        });
+        return new ServerTls(files::now, rules);
     }
 
     /// Returns a variant that uses `override`'s certificate requirements for new connections while `condition` holds.
     public ServerTls withOverride(BooleanSupplier condition, ServerTls override) {
-        return new ServerTls(
-                () -> (condition.getAsBoolean() ? override.materialSupplier : materialSupplier).get(), rules, observer);
+        return new ServerTls(() -> (condition.getAsBoolean() ? override.sessions : sessions).get(), rules, observer);
     }
 
     /// Returns a variant that passes each admitted certificate to `newObserver`; see [#onAdmitted].
     public ServerTls withObserver(Function<X509Certificate, Runnable> newObserver) {
-        return new ServerTls(materialSupplier, rules, newObserver);
+        return new ServerTls(sessions, rules, newObserver);
     }
 
     /// Reports an admitted connection, and returns the action to run when it closes.
     public Runnable onAdmitted(SSLSession session) {
         var chain = peerCertificates(session);
         return chain.isEmpty() ? () -> {} : observer.apply(chain.getFirst());
-    }
-
-    private static Material read(
-            Config.Tls tlsConfig, TlsPolicy policy, Rules rules, RevocationList revocations, boolean isFirst)
-            throws TlsException {
-        var certifiedKey = CertifiedKey.read(tlsConfig.certificate(), tlsConfig.key());
-        var caTrustManager = CaTrustManager.of(SslContexts.caFiles(tlsConfig), rules.names(), isFirst);
-        var auth = SslContexts.requiresClientCertificate(tlsConfig) ? ClientAuth.REQUIRE : ClientAuth.NONE;
-        return material(certifiedKey, caTrustManager, revocations, auth, policy);
-    }
-
-    /// Returns material that requires a certificate from every client.
-    static Material mutual(CertifiedKey certifiedKey, CaTrustManager trust, TlsPolicy policy) throws TlsException {
-        return material(certifiedKey, trust, RevocationList.NONE, ClientAuth.REQUIRE, policy);
-    }
-
-    private static Material material(
-            CertifiedKey certifiedKey,
-            CaTrustManager trust,
-            RevocationList revocations,
-            ClientAuth auth,
-            TlsPolicy policy)
-            throws TlsException {
-        return new Material(
-                SslContexts.http1Server(certifiedKey, trust, auth, policy),
-                SslContexts.server(certifiedKey, trust, auth, policy),
-                trust,
-                revocations,
-                auth);
     }
 
     /// Checks that a certificate and a key can be read and match each other.
@@ -126,51 +97,53 @@ public final class ServerTls {
     /// Returns a handler for a new connection. Its handshake tasks run on `handshakeExecutor`, off the event loop.
     public SslHandler newHandler(
             ByteBufAllocator allocator, Protocols protocols, Executor handshakeExecutor, long timeoutMillis) {
-        var material = materialSupplier.get();
-        var context = protocols == Protocols.HTTP_1 ? material.http1() : material.http1And2();
-        var handler = context.newHandler(allocator, handshakeExecutor);
+        SslHandler handler;
+        try {
+            handler = sessions.get().context(protocols, timeoutMillis).newHandler(allocator, handshakeExecutor);
+        } catch (TlsException e) {
+            throw new IllegalStateException("the TLS settings were usable when they were loaded", e);
+        }
         handler.setHandshakeTimeoutMillis(timeoutMillis);
         return handler;
     }
 
-    /// Returns whether [#admit] may block on a DNS lookup.
-    public boolean looksUpNames() {
-        return rules.address() == PeerAddress.MUST_BE_NAMED;
-    }
-
-    /// Verifies the client's certificates, including those of a resumed session.
+    /// Verifies the client's certificates, including those of a resumed session. Does not wait for name lookups.
     ///
-    /// @throws TlsException if the connection must be rejected
-    public void admit(SSLSession session, SocketAddress remote) throws TlsException {
+    /// @return fails with a [TlsException] as its cause if the connection must be rejected
+    public CompletableFuture<Void> admit(SSLSession session, SocketAddress remote) {
         var chain = peerCertificates(session);
         if (chain.isEmpty()) {
-            return;
+            return CompletableFuture.completedFuture(null);
         }
-        checkChain(chain);
-        if (looksUpNames() && remote instanceof InetSocketAddress address) {
-            PeerAddressVerifier.check(chain.getFirst(), address.getAddress());
+        var current = sessions.get();
+        current.recordExpiries(chain);
+        return verify(current, chain, remote).whenComplete((_, rejection) -> {
+            if (rejection != null) {
+                // The client has a ticket by now, which it would offer in place of a corrected certificate.
+                current.dropAll();
+            }
+        });
+    }
+
+    private CompletableFuture<Void> verify(ServerSessions current, List<X509Certificate> chain, SocketAddress remote) {
+        try {
+            current.verify(chain);
+        } catch (TlsException e) {
+            return CompletableFuture.failedFuture(e);
         }
+        return rules.address() == PeerAddress.MUST_BE_NAMED && remote instanceof InetSocketAddress address
+                ? PeerAddressVerifier.check(chain.getFirst(), address.getAddress(), NameLookups::system)
+                : CompletableFuture.completedFuture(null);
     }
 
     /// Checks that the signer of some data could connect to this listener.
     ///
     /// @throws TlsException if it would be rejected
     public void admit(SignedData signed, byte[] data) throws TlsException {
-        if (materialSupplier.get().auth() == ClientAuth.REQUIRE) {
-            checkChain(signed.verifySignature(data));
+        var current = sessions.get();
+        if (current.requiresCertificate()) {
+            current.verify(signed.verifySignature(data));
         }
-    }
-
-    /// Verifies the chain again, because a resumed session skips the trust manager and a certificate may have
-    /// expired since.
-    private void checkChain(List<X509Certificate> chain) throws TlsException {
-        var material = materialSupplier.get();
-        try {
-            material.trust().checkClient(chain);
-        } catch (CertificateException e) {
-            throw new TlsException(HandshakeErrors.of(e), e);
-        }
-        material.revocations().check(chain);
     }
 
     /// Returns the remote certificate chain, leaf first, or an empty list if none was presented.

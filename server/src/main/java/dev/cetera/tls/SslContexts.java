@@ -53,26 +53,15 @@ final class SslContexts {
         return files;
     }
 
-    static SslContext server(
-            CertifiedKey certifiedKey, CaTrustManager caTrustManager, ClientAuth auth, TlsPolicy policy)
-            throws TlsException {
-        return server(certifiedKey, caTrustManager, auth, policy, HTTP_1_AND_2);
-    }
-
-    static SslContext http1Server(
-            CertifiedKey certifiedKey, CaTrustManager caTrustManager, ClientAuth auth, TlsPolicy policy)
-            throws TlsException {
-        return server(certifiedKey, caTrustManager, auth, policy, HTTP_1);
-    }
-
     /// Avoids `SslContextBuilder.forServer`, whose first use initializes Bouncy Castle's provider for a self-test.
-    private static SslContext server(
+    static SslContext server(
             CertifiedKey certifiedKey,
             CaTrustManager caTrustManager,
             ClientAuth auth,
             TlsPolicy policy,
-            ApplicationProtocolConfig alpn)
+            ServerTls.Protocols applicationProtocols)
             throws TlsException {
+        var alpn = applicationProtocols == ServerTls.Protocols.HTTP_1 ? HTTP_1 : HTTP_1_AND_2;
         return build(policy, filter -> {
             var context = SSLContext.getInstance("TLS");
             context.init(

@@ -8,6 +8,7 @@ import dev.cetera.net.EventLoops;
 import dev.cetera.tls.AllowedNames;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.tls.HandshakeErrors;
+import dev.cetera.tls.Handshakes;
 import dev.cetera.tls.ServerTls;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
@@ -98,7 +99,7 @@ final class TlsSettingsTest {
             exchange(clientChannel, serverChannel);
             assertThat(serverHandler.handshakeFuture().isSuccess()).isTrue();
             var session = serverHandler.engine().getSession();
-            server.admit(session, new InetSocketAddress(InetAddress.getLoopbackAddress(), 1));
+            Handshakes.admit(server, session, new InetSocketAddress(InetAddress.getLoopbackAddress(), 1));
             return session;
         } finally {
             for (var channel : List.of(clientChannel, serverChannel)) {

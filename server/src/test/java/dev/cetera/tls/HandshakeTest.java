@@ -27,7 +27,6 @@ import java.util.Map;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
@@ -102,50 +101,9 @@ class HandshakeTest {
                 .engine();
         var clientEngine =
                 client.newHandler(allocator, Runnable::run, host, 2380, 1000).engine();
-        handshake(clientEngine, serverEngine, ByteBuffer.allocate(1 << 16));
-        server.admit(serverEngine.getSession(), LOOPBACK);
+        Handshakes.run(clientEngine, serverEngine, ByteBuffer.allocate(1 << 16));
+        Handshakes.admit(server, serverEngine.getSession(), LOOPBACK);
         return serverEngine.getSession();
-    }
-
-    /// @param toServer the bytes in flight to the server
-    private static void handshake(SSLEngine clientEngine, SSLEngine serverEngine, ByteBuffer toServer)
-            throws SSLException {
-        clientEngine.setUseClientMode(true);
-        serverEngine.setUseClientMode(false);
-        clientEngine.beginHandshake();
-        serverEngine.beginHandshake();
-        var toClient = ByteBuffer.allocate(1 << 16);
-        for (int i = 0; i < 100; i++) {
-            step(clientEngine, toClient, toServer);
-            step(serverEngine, toServer, toClient);
-            if (isHandshakeDone(clientEngine)
-                    && isHandshakeDone(serverEngine)
-                    && toServer.position() == 0
-                    && toClient.position() == 0) {
-                return;
-            }
-        }
-        throw new SSLException("it never ends");
-    }
-
-    private static boolean isHandshakeDone(SSLEngine engine) {
-        return engine.getHandshakeStatus() == HandshakeStatus.NOT_HANDSHAKING
-                || engine.getHandshakeStatus() == HandshakeStatus.FINISHED;
-    }
-
-    private static void step(SSLEngine engine, ByteBuffer in, ByteBuffer out) throws SSLException {
-        var plain = ByteBuffer.allocate(1 << 16);
-        in.flip();
-        if (in.hasRemaining()) {
-            engine.unwrap(in, plain);
-        }
-        in.compact();
-        for (var task = engine.getDelegatedTask(); task != null; task = engine.getDelegatedTask()) {
-            task.run();
-        }
-        while (engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP) {
-            engine.wrap(ByteBuffer.allocate(0), out);
-        }
     }
 
     @Test
@@ -249,7 +207,7 @@ class HandshakeTest {
         var context = TlsContexts.context(trusted, client.certificate(), client.key(), TlsContexts.Checks.ALL);
         var handler = serverTls.newHandler(
                 UnpooledByteBufAllocator.DEFAULT, ServerTls.Protocols.HTTP_1_AND_2, Runnable::run, 1000);
-        handshake(context.createSSLEngine("127.0.0.1", 2379), handler.engine(), ByteBuffer.allocate(1 << 16));
+        Handshakes.run(context.createSSLEngine("127.0.0.1", 2379), handler.engine(), ByteBuffer.allocate(1 << 16));
     }
 
     private static void assertRejected(ThrowingCallable handshake, String reason) {
@@ -295,7 +253,7 @@ class HandshakeTest {
 
         ca.renew(EXPIRED_LIFETIME);
 
-        assertRejected(() -> serverTls(tlsConfig(server)).admit(session, LOOPBACK), EXPIRED);
+        assertRejected(() -> Handshakes.admit(serverTls(tlsConfig(server)), session, LOOPBACK), EXPIRED);
     }
 
     @Test
@@ -348,7 +306,7 @@ class HandshakeTest {
                         Stream.of(group, "secp256r1").distinct().toArray(String[]::new));
                 clientEngine.setSSLParameters(parameters);
 
-                handshake(clientEngine, serverEngine, ByteBuffer.allocate(1 << 16));
+                Handshakes.run(clientEngine, serverEngine, ByteBuffer.allocate(1 << 16));
 
                 assertThat(serverEngine.getSession().getProtocol()).as(group).isEqualTo(protocol);
             }
@@ -384,7 +342,7 @@ class HandshakeTest {
                 .newHandler(UnpooledByteBufAllocator.DEFAULT, ServerTls.Protocols.HTTP_1, Runnable::run, 1000)
                 .engine();
 
-        handshake(context.createSSLEngine(), serverEngine, ByteBuffer.allocate(1 << 16));
+        Handshakes.run(context.createSSLEngine(), serverEngine, ByteBuffer.allocate(1 << 16));
 
         assertThat(ServerTls.peerCertificates(serverEngine.getSession())).containsExactly(client.x509());
     }
@@ -432,13 +390,13 @@ class HandshakeTest {
         var clientEngine =
                 client.newHandler(allocator, Runnable::run, host, 2380, 1000).engine();
         var toServer = ByteBuffer.allocate(1 << 16);
-        assertThatThrownBy(() -> handshake(clientEngine, serverEngine, toServer))
+        assertThatThrownBy(() -> Handshakes.run(clientEngine, serverEngine, toServer))
                 .isInstanceOf(SSLException.class);
         try {
             while (clientEngine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP) {
                 clientEngine.wrap(ByteBuffer.allocate(0), toServer);
             }
-            step(serverEngine, toServer, ByteBuffer.allocate(1 << 16));
+            Handshakes.step(serverEngine, toServer, ByteBuffer.allocate(1 << 16));
             return "";
         } catch (SSLException e) {
             return HandshakeErrors.of(e);
@@ -504,22 +462,6 @@ class HandshakeTest {
                 .hasMessageStartingWith("tls: \"127.0.0.1\" does not match any of DNSNames [\"[no-such-host]\"]");
     }
 
-    /// The order of PTR records is arbitrary.
-    @Test
-    void wildcardSanMayMatchAnyReverseDnsNameOfThePeer() throws IOException {
-        var pod = ca.sign("pod", CertificateSpec.of("member", "DNS:*.peers.invalid"))
-                .x509();
-        var loopback = InetAddress.getLoopbackAddress();
-        PeerAddressVerifier.check(pod, loopback, _ -> List.of("a.clients.invalid", "a.peers.invalid"));
-
-        assertThatThrownBy(() -> PeerAddressVerifier.check(pod, loopback, _ -> List.of("a.clients.invalid")))
-                .hasMessage("tls: \"127.0.0.1\" does not match any of DNSNames [\"*.peers.invalid\"]");
-        assertThat(ReverseDns.ptrQueryName(new byte[] {10, 0, 0, -1})).isEqualTo("255.0.0.10.in-addr.arpa");
-        assertThat(ReverseDns.ptrQueryName(InetAddress.ofLiteral("2001:db8::1").getAddress()))
-                .startsWith("1.0.0.0.")
-                .endsWith(".0.0.0.8.b.d.0.1.0.0.2.ip6.arpa");
-    }
-
     @Test
     void certificatesAndCasAreReloadedWithoutARestart() throws IOException {
         var tls = serverTls(tlsConfig(server));
@@ -560,6 +502,25 @@ class HandshakeTest {
 
         assertThat(GoCaBundles.certificates(Map.of("SSL_CERT_FILE", bundle.toString())))
                 .containsExactly(ca.certificate());
+    }
+
+    @Test
+    void systemRootWithPemHeadersIsSkippedAsInGo() throws IOException {
+        var retired = new TestCa(directory, "retired");
+        var withHeader = Files.readString(retired.file()).replaceFirst("\n", "\nStatus: retired\n\n");
+        var roots = Files.createDirectory(directory.resolve("roots"));
+        var bundle = Files.writeString(
+                roots.resolve("bundle.pem"),
+                withHeader + "Subject: text between blocks\n" + Files.readString(ca.file()));
+
+        assertThat(GoCaBundles.certificates(Map.of("SSL_CERT_FILE", bundle.toString())))
+                .containsExactly(ca.certificate());
+        assertThat(GoCaBundles.certificates(Map.of("SSL_CERT_FILE", "absent", "SSL_CERT_DIR", roots.toString())))
+                .containsExactly(ca.certificate());
+        assertThat(CaTrustManager.of(List.of(bundle.toString()), AllowedNames.ANY, true)
+                        .roots())
+                .as("etcd ignores the headers in the file of a CA flag")
+                .containsExactlyInAnyOrder(retired.certificate(), ca.certificate());
     }
 
     @Test

@@ -76,6 +76,10 @@ public final class TestCa {
             return new CertificateSpec(commonName, names, Duration.ofHours(1), purposes, usage);
         }
 
+        public CertificateSpec lasting(Duration sinceYesterday) {
+            return new CertificateSpec(commonName, names, sinceYesterday, purposes, usage);
+        }
+
         public CertificateSpec serverAuthOnly() {
             return new CertificateSpec(commonName, names, lifetime, List.of(KeyPurposeId.id_kp_serverAuth), usage);
         }
@@ -170,7 +174,7 @@ public final class TestCa {
                             BigInteger.valueOf(serial++),
                             yesterday(),
                             notAfter(spec.lifetime()),
-                            new X500Name("CN=" + spec.commonName()),
+                            new X500Name(spec.commonName().isEmpty() ? "O=test" : "CN=" + spec.commonName()),
                             pair.getPublic())
                     .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes));
             if (!names.isEmpty()) {
@@ -215,7 +219,7 @@ public final class TestCa {
         replace(file, new Pem(type, der).text());
     }
 
-    static void replace(Path file, String text) throws IOException {
+    public static void replace(Path file, String text) throws IOException {
         var temporary = Files.writeString(file.resolveSibling(file.getFileName() + ".next"), text);
         Files.move(temporary, file, java.nio.file.StandardCopyOption.REPLACE_EXISTING);
     }

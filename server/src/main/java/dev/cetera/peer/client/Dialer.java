@@ -64,7 +64,8 @@ public final class Dialer {
         this.lookupExecutor = lookupExecutor;
     }
 
-    /// Creates a dialer that looks each name up on a virtual thread.
+    /// Creates a dialer that looks each name up on a virtual thread. The JDK runs one query for a name at a time, so
+    /// however many dials wait for it, they block one platform thread.
     public static Dialer withSystemResolver(EventLoops eventLoops, ClientTls tls, Duration timeout) {
         return new Dialer(
                 eventLoops,

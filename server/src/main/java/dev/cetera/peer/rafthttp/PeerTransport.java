@@ -18,7 +18,7 @@ import io.netty.channel.ChannelHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
-import java.net.InetAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -103,7 +103,7 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     public synchronized void start(RaftReceiver receiver) {
         eventLoops.heapPool().add(HeapPlan.CURRENT.newShare(HeapPlan.Budget.PEER_MESSAGES), this::messageBytes);
         var messageReceiver = new MessageReceiver(receiver, log, serverLog, metrics);
-        var dialer = new Dialer(eventLoops, tls, options.dialTimeoutNanos(), InetAddress::getAllByName, fileExecutor);
+        var dialer = Dialer.withSystemResolver(eventLoops, tls, Duration.ofNanos(options.dialTimeoutNanos()));
         peerContext = new PeerContext(receiver, options, metrics, time, log, dialer, messageReceiver, fileExecutor);
         logSummaryTimer = eventLoops
                 .peerLoops()
