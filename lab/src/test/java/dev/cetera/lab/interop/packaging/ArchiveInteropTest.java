@@ -74,6 +74,52 @@ class ArchiveInteropTest {
                 .contains("dev.cetera.ctl.Main source: shared objects file");
     }
 
+    @Test
+    void theManualsStepsInstallAnotherBuildBesideARunningMember() throws Exception {
+        var manual = Files.readString(Program.repository().resolve("docs/install.md"));
+        var steps = manual.split("## Archive\n", -1)[1].split("```", -1)[1].replaceFirst("sh\n", "cd /packages\n");
+        sandbox.run(steps);
+        var member = sandbox.start(AS_NOBODY, "exec /opt/cetera/bin/cetera --data-dir upgraded");
+        sandbox.awaitHealthy(member, "http://127.0.0.1:2379/health");
+        var firstBuild = sandbox.run("readlink /opt/cetera");
+
+        sandbox.run(steps);
+
+        assertThat(sandbox.run("readlink /opt/cetera")).isNotEqualTo(firstBuild);
+        assertThat(Files.readString(Path.of("/proc/" + member.server().pid() + "/maps")))
+                .contains(firstBuild + "/runtime/")
+                .doesNotContainPattern("/opt/.*deleted");
+        assertThat(asNobody("/opt/cetera/bin/ceteractl put key value")).isEqualTo("OK");
+        member.terminate();
+    }
+
+    @Test
+    void theServiceUserStartsAfterOneStartAsRoot() throws Exception {
+        asNobody("ceteractl ca init service.pem");
+        var start =
+                "exec cetera --data-dir service --autopilot --snapshot-count=2 --listen-metrics-urls=http://127.0.0.1:2381";
+        var ctl = "ceteractl --cluster-ca service.pem ";
+        var first = sandbox.start(
+                AS_NOBODY,
+                start + " --listen-client-urls=http://127.0.0.1:2379 --advertise-client-urls=http://127.0.0.1:2379"
+                        + " --initial-advertise-peer-urls=https://localhost:2380 --initial-cluster=default=https://localhost:2380");
+        sandbox.awaitHealthy(first, "http://127.0.0.1:2381/health");
+        first.terminate();
+
+        start += " --cluster-ca service.pem";
+        var asRoot = sandbox.start("cd /srv/work; PATH=\"$1/bin:$PATH\"; " + start, HOME);
+        sandbox.awaitHealthy(asRoot, "http://127.0.0.1:2381/health");
+        asNobody("for i in 1 2 3; do " + ctl + "put key $i; done; " + ctl + "compaction 4 --physical; " + ctl
+                + "defrag");
+        asRoot.terminate();
+        assertThat(sandbox.run("find /srv/work/service -user root")).isEmpty();
+
+        var service = sandbox.start(AS_NOBODY, start);
+        sandbox.awaitHealthy(service, "http://127.0.0.1:2381/health");
+        assertThat(asNobody(ctl + "get key")).isEqualTo("key\n3");
+        service.terminate();
+    }
+
     /// Machine code in a cache is specific to the CPU that trained it. The JVM is asked without the launcher, whose
     /// options would make it skip such code.
     @ParameterizedTest
