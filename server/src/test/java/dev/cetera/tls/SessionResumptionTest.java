@@ -13,25 +13,19 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.Principal;
-import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509TrustManager;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -72,7 +66,9 @@ class SessionResumptionTest {
         identity = ca.sign("client", LOCAL);
         resumingClient = SSLContext.getInstance("TLS");
         resumingClient.init(
-                new KeyManager[] {new CurrentIdentity()}, new TrustManager[] {new HandshakeCounter()}, null);
+                new KeyManager[] {new ChangingKeyManager(() -> identity)},
+                new TrustManager[] {new HandshakeCounter()},
+                null);
     }
 
     private ServerTls listener(Config.Tls files) throws TlsException {
@@ -216,43 +212,6 @@ class SessionResumptionTest {
         TestCa.replace(trusted, Files.readString(new TestCa(directory, "next").file()));
 
         assertThatThrownBy(() -> connect(client, listener)).hasMessageContaining("unknown authority");
-    }
-
-    private final class CurrentIdentity extends X509ExtendedKeyManager {
-        @Override
-        public String chooseEngineClientAlias(String[] types, Principal[] issuers, SSLEngine engine) {
-            return "own";
-        }
-
-        @Override
-        public X509Certificate[] getCertificateChain(String alias) {
-            return new X509Certificate[] {identity.x509()};
-        }
-
-        @Override
-        public PrivateKey getPrivateKey(String alias) {
-            return identity.keys().getPrivate();
-        }
-
-        @Override
-        public String @Nullable [] getClientAliases(String type, Principal[] issuers) {
-            return null;
-        }
-
-        @Override
-        public @Nullable String chooseClientAlias(String[] types, Principal[] issuers, Socket socket) {
-            return null;
-        }
-
-        @Override
-        public String @Nullable [] getServerAliases(String type, Principal[] issuers) {
-            return null;
-        }
-
-        @Override
-        public @Nullable String chooseServerAlias(String type, Principal[] issuers, Socket socket) {
-            return null;
-        }
     }
 
     /// A resumed handshake has no server certificate.

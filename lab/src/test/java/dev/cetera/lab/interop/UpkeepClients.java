@@ -27,7 +27,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /// The programs that use a cluster for months: the Java client directly and through the gRPC proxy, `ceteractl watch`,
-/// the backup recorder and the Go client. None is ever restarted. Confined to the test's thread.
+/// the backup recorder and the Go client. None is ever restarted. The proxy and `watch` have one endpoint, so no other
+/// member can hide a refusal. Confined to the test's thread.
 final class UpkeepClients {
     /// The base names of their certificates.
     static final List<String> IDENTITIES = List.of("java", "proxy", "proxied", "watch", "recorder", "go");
@@ -64,9 +65,13 @@ final class UpkeepClients {
         var login = "--user=" + USER + ":" + PASSWORD;
         for (var prefix : PREFIXES) {
             var watch = ceteractl.withFlags("watch", "--prefix", prefix, "--rev=1", login, "--dial-timeout=60s");
-            startWatcher("watch-" + prefix.replace("/", ""), watch.withFlags(clientFlags("watch")));
+            startWatcher(
+                    "watch-" + prefix.replace("/", ""),
+                    watch.withFlags(clientFlags("watch", List.of(cluster.endpoint("m2")))));
         }
-        var backup = ceteractl.withFlags("backup", "run", "--to=backups", login).withFlags(clientFlags("recorder"));
+        var backup = ceteractl
+                .withFlags("backup", "run", "--to=backups", login)
+                .withFlags(clientFlags("recorder", cluster.endpoints()));
         recorder = scope.closing(new BackupProcess(scope.directory(), new ProcessBuilder(backup.command())));
         goClient = startWatcher(
                 "go",
@@ -90,9 +95,9 @@ final class UpkeepClients {
         return proxyAddress.url();
     }
 
-    private String[] clientFlags(String identity) {
+    private String[] clientFlags(String identity, List<String> endpoints) {
         return new String[] {
-            "--endpoints=" + String.join(",", cluster.endpoints()),
+            "--endpoints=" + String.join(",", endpoints),
             "--cacert=" + cluster.caFile(),
             "--cert=" + cluster.certificate(identity),
             "--key=" + cluster.key(identity)
@@ -104,7 +109,7 @@ final class UpkeepClients {
                 "proxy",
                 Program.underTest()
                         .withFlags("grpc-proxy", "start", "--listen-addr=127.0.0.1:" + proxyAddress.listenPort())
-                        .withFlags(clientFlags("proxy"))
+                        .withFlags(clientFlags("proxy", List.of(cluster.endpoint("m3"))))
                         .withFlags(
                                 "--data-dir=" + scope.directory().resolve("proxy"),
                                 "--cert-file=" + cluster.certificate("proxy-server"),

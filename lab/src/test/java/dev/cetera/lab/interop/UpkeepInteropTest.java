@@ -8,19 +8,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.endpoint.TlsContexts;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.TestScope;
+import dev.cetera.tls.ChangingKeyManager;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import dev.cetera.tls.TestCa.SignedCertificate;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -51,6 +55,11 @@ class UpkeepInteropTest {
     private UpkeepCluster cluster;
     private UpkeepClients clients;
 
+    /// A foreign client that keeps its TLS sessions, and has the Java client's current certificate.
+    private SSLContext resumingClient;
+
+    private SignedCertificate javaCertificate;
+
     @ParameterizedTest
     @ValueSource(strings = {"simple", "jwt"})
     void clientsGoOnThroughMaintenance(String tokenType) throws Exception {
@@ -79,7 +88,8 @@ class UpkeepInteropTest {
         var expiring = issue(ca, UpkeepClients.IDENTITIES, lasting(FIRST_LIFETIME));
         clients = new UpkeepClients(scope, cluster, goCaFile);
         var oldClient = clientWithSessions("java");
-        clients.assertAllGoOn("busy/", "start");
+        resumingClient = newResumingClient();
+        breakConnectionsAndGoOn("start");
 
         issue(ca, UpkeepClients.IDENTITIES, LOCAL);
         awaitExpiry(expiring.getLast());
@@ -179,6 +189,7 @@ class UpkeepInteropTest {
     private void breakConnectionsAndGoOn(String step) throws IOException {
         cluster.breakConnections();
         NAMES.forEach(cluster::awaitServing);
+        assertThat(servers()).as(step + ": the resuming client").allMatch(url -> admits(url, resumingClient));
         clients.assertAllGoOn("busy/", step);
     }
 
@@ -188,8 +199,22 @@ class UpkeepInteropTest {
         return LOCAL.lasting(fromNow.plusDays(1));
     }
 
-    private static List<SignedCertificate> issue(TestCa issuer, List<String> identities, CertificateSpec spec) {
-        return identities.stream().map(identity -> issuer.sign(identity, spec)).toList();
+    private List<SignedCertificate> issue(TestCa issuer, List<String> identities, CertificateSpec spec) {
+        var issued =
+                identities.stream().map(identity -> issuer.sign(identity, spec)).toList();
+        if (identities.contains("java")) {
+            javaCertificate = issued.get(identities.indexOf("java"));
+        }
+        return issued;
+    }
+
+    private SSLContext newResumingClient() throws GeneralSecurityException {
+        var context = SSLContext.getInstance("TLS");
+        context.init(
+                new KeyManager[] {new ChangingKeyManager(() -> javaCertificate)},
+                InsecureTrustManagerFactory.INSTANCE.getTrustManagers(),
+                null);
+        return context;
     }
 
     private static void trust(Path file, TestCa... cas) throws IOException {
