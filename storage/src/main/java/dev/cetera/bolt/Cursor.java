@@ -18,6 +18,12 @@ public final class Cursor {
         BACKWARD
     }
 
+    /// The page that holds a key.
+    ///
+    /// @param pageId 0 in an inline bucket
+    /// @param bytes its length, including overflow pages
+    public record Leaf(long pageId, int keyCount, long bytes) {}
+
     private final Elements root;
     private final Pages pages;
 
@@ -115,6 +121,14 @@ public final class Cursor {
     /// Returns a copy of the value, or an empty array for a nested bucket.
     public byte[] value() throws CorruptionException {
         return isBucket() ? new byte[0] : leaf().value(index[depth - 1]);
+    }
+
+    /// Returns the leaf of the current key.
+    public Leaf currentLeaf() {
+        return switch (leaf()) {
+            case Page page -> new Leaf(page.pageId(), page.count(), (long) page.pageCount() * pages.pageSize());
+            case Node node -> new Leaf(node.pageId, node.count, node.bytes());
+        };
     }
 
     /// Estimates the fraction of the bucket that precedes the current key, from its position in the tree.

@@ -17,7 +17,7 @@ sealed interface Elements permits Page, Node {
     /// Returns the i-th key. A page returns a copy, and a node returns its own array.
     byte[] key(int i) throws CorruptionException;
 
-    /// Returns the i-th value of a leaf. A page returns a copy, and a node returns its own array.
+    /// Returns the i-th value of a leaf. A node returns the array that was put, and any other value is a copy.
     byte[] value(int i) throws CorruptionException;
 
     /// Returns whether the i-th value is a bucket header.

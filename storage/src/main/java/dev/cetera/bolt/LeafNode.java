@@ -1,30 +1,36 @@
 package dev.cetera.bolt;
 
 import dev.cetera.disk.CorruptionException;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /// A mutable leaf page, with keys, values and bucket flags. Confined to its transaction.
 final class LeafNode extends Node {
     private static final byte[] NO_VALUE = {};
 
-    private byte[][] values;
+    /// Each is a `byte[]` that was put, or a `MemorySegment` in the page that this node replaces. No commit overwrites
+    /// that page before the transaction ends.
+    private Object[] values;
+
     private byte[] flags;
 
     /// Creates an empty leaf.
     LeafNode() {
         super(0, 0, 8);
-        values = new byte[8][];
+        values = new Object[8];
         flags = new byte[8];
     }
 
     LeafNode(Page page, long pageId) throws CorruptionException {
         super(pageId, pageId == 0 ? 0 : page.pageCount(), page.count() + 8);
-        values = new byte[keys.length][];
+        values = new Object[keys.length];
         flags = new byte[keys.length];
         count = page.count();
         for (int i = 0; i < count; i++) {
             keys[i] = page.key(i);
-            values[i] = page.value(i);
+            values[i] = page.mappedValue(i);
             flags[i] = (byte) (page.isBucket(i) ? Page.BUCKET_FLAG : 0);
         }
     }
@@ -36,7 +42,20 @@ final class LeafNode extends Node {
 
     @Override
     public byte[] value(int i) {
-        return values[i];
+        return values[i] instanceof MemorySegment mapped ? mapped.toArray(ValueLayout.JAVA_BYTE) : (byte[]) values[i];
+    }
+
+    int valueLength(int i) {
+        return values[i] instanceof MemorySegment mapped ? (int) mapped.byteSize() : ((byte[]) values[i]).length;
+    }
+
+    /// Copies the i-th value to an index of a buffer.
+    void copyValue(int i, ByteBuffer out, int index) {
+        if (values[i] instanceof MemorySegment mapped) {
+            out.put(index, mapped.asByteBuffer(), 0, valueLength(i));
+        } else {
+            out.put(index, (byte[]) values[i]);
+        }
     }
 
     @Override
@@ -51,7 +70,7 @@ final class LeafNode extends Node {
 
     @Override
     long elementBytes(int i) {
-        return (long) Page.ELEMENT_BYTES + keys[i].length + values[i].length;
+        return (long) Page.ELEMENT_BYTES + keys[i].length + valueLength(i);
     }
 
     @Override

@@ -169,6 +169,11 @@ final class Page implements Elements {
         return copy(keyOffset(i) + keyLength(i), valueLength(i));
     }
 
+    /// Returns the i-th value of a leaf without copying it. It is valid while the page is.
+    MemorySegment mappedValue(int i) throws CorruptionException {
+        return map.asSlice(keyOffset(i) + keyLength(i), valueLength(i));
+    }
+
     @Override
     public boolean isBucket(int i) {
         return leaf && (map.get(INT, elementOffset(i)) & BUCKET_FLAG) != 0;

@@ -264,14 +264,15 @@ final class Spill {
                 out.putInt(data - element).putInt(key.length).putLong(branch.child(i));
                 out.put(data, key);
                 data += key.length;
-            } else {
-                var value = node.value(i);
+            } else if (node instanceof LeafNode leaf) {
+                int valueLength = leaf.valueLength(i);
                 out.putInt(node.isBucket(i) ? Page.BUCKET_FLAG : 0)
                         .putInt(data - element)
                         .putInt(key.length)
-                        .putInt(value.length);
-                out.put(data, key).put(data + key.length, value);
-                data += key.length + value.length;
+                        .putInt(valueLength);
+                out.put(data, key);
+                leaf.copyValue(i, out, data + key.length);
+                data += key.length + valueLength;
             }
         }
         out.position(data);
