@@ -1,6 +1,5 @@
 package dev.cetera.mvcc;
 
-import dev.cetera.bolt.Cursor;
 import dev.cetera.index.IndexMaintenance;
 import dev.cetera.index.IndexSnapshot;
 import dev.cetera.index.KeyVersion;
@@ -9,14 +8,8 @@ import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.MetaKey;
-import dev.cetera.schema.RecordSums;
 import dev.cetera.schema.Revision;
 import java.io.IOException;
-import java.util.Arrays;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// A physical compaction, which deletes the records that can no longer be read from the backend. Confined to the thread
@@ -27,7 +20,13 @@ import org.jspecify.annotations.Nullable;
 /// still start there and must see the deletion.
 ///
 /// It scans only the revisions since the previous compaction. Each of them makes its predecessor obsolete, and a
-/// tombstone also itself. Both are removed in one transaction, so no crash leaves a put without its tombstone.
+/// tombstone also itself. A round collects such records until [ObsoleteRecords] is full, and then removes them oldest
+/// first, so it rewrites each leaf once. If more rounds may follow, it also takes the scanned records that those would
+/// find, so that they need not rewrite the same leaves again.
+///
+/// After every commit, each key has lost only its oldest records. etcd would revive a put whose tombstone is gone, and
+/// a
+/// resumed compaction finds an older record only through its successor.
 ///
 /// Nothing is deleted until two things are durable. One is the scheduled compact revision, so that the compaction
 /// resumes after a crash. The other is the index up to that revision, because a restart could not redo entries whose
@@ -36,12 +35,8 @@ import org.jspecify.annotations.Nullable;
 /// A compaction scans at least two records for each one that is written meanwhile. While it is behind, it delays
 /// commits by up to 500 ms at a time, which slows the writers down.
 public final class Compaction {
-    /// What each rewritten leaf adds to the size of a batch. By default a batch thus has about a thousand scattered
-    /// pages, whose sync delays the WAL's only briefly.
-    private static final long LEAF_BYTES = 16 << 10;
-
-    /// The number of consecutive revisions that are assumed to share a leaf.
-    private static final int RECORDS_PER_LEAF = 8;
+    /// What the index lookups of a record add to the size of a step that scans.
+    private static final long LOOKUP_BYTES = 512;
 
     /// The records to scan for each one that is written meanwhile. Above 1, each compaction leaves the next less to do.
     private static final int SCANS_PER_WRITE = 2;
@@ -60,11 +55,18 @@ public final class Compaction {
     private final @Nullable CompactionHasher hasher;
     private final long writtenAtStart;
 
-    /// The key of the next record to scan; null before the first batch.
+    /// The key of the next record to scan; null before the first scan.
     private byte @Nullable [] nextKey;
 
+    private ObsoleteRecords round = new ObsoleteRecords();
+    private boolean scanComplete;
+
     private long removedRecords;
-    private long scannedRecords;
+
+    /// The number of records that the finished rounds have scanned, and that the current one has.
+    private long earlierScannedRecords;
+
+    private long roundScannedRecords;
     private boolean finished;
 
     Compaction(Store store, Backend backend, long revision, long indexRevision, @Nullable CompactionHasher hasher) {
@@ -89,12 +91,13 @@ public final class Compaction {
 
     /// Returns whether writes have outpaced this compaction, so that its next step should follow without a pause.
     public boolean isBehind() {
-        return scannedRecords < SCANS_PER_WRITE * (store.writtenRecords.get() - writtenAtStart);
+        return progress() < SCANS_PER_WRITE * (store.writtenRecords.get() - writtenAtStart);
     }
 
-    /// Returns the number of records scanned so far.
-    public long scannedRecords() {
-        return scannedRecords;
+    /// Returns the number of records processed so far. A record counts half when it is scanned, and the other half as
+    /// the removals of its round proceed.
+    public double progress() {
+        return earlierScannedRecords + roundScannedRecords * (1 + round.removedFraction()) / 2;
     }
 
     /// Returns whether the backend was replaced, which aborts this compaction. The new backend records its own
@@ -103,7 +106,8 @@ public final class Compaction {
         return backend.generation() != generation;
     }
 
-    /// Durably removes one batch. The caller may pause between steps. Does nothing until the entry that requested
+    /// Scans some records, and durably removes one batch if the round has all of its own. The caller may pause between
+    /// steps. Does nothing until the entry that requested
     /// the compaction has been applied completely, or while the backend is being defragmented.
     ///
     /// @return true if there is more to do
@@ -139,70 +143,54 @@ public final class Compaction {
                 return true;
             }
         }
-        var batch = store.withView(view -> scan(view, maxRecords));
-        var finishedRevision = batch.isLast ? new Revision(revision, 0) : null;
-        if (batch.resumeKey == null
-                || !backend.purge(generation, List.copyOf(batch.removedKeys), batch.sums, finishedRevision)) {
+        if (!round.isSealed() && !store.withView(this::scan)) {
             return true;
         }
-        removedRecords += batch.removedKeys.size();
-        scannedRecords += batch.scanned;
-        // Advance only after the purge, so that a step that failed for lack of disk space can be retried.
-        nextKey = batch.resumeKey;
-        if (batch.isLast) {
+        purge(maxRecords);
+        return !finished;
+    }
+
+    /// Removes one batch of the round. The state advances only after the commit, so that a step that failed for lack of
+    /// disk space can be retried.
+    private void purge(int maxRecords) throws IOException {
+        ObsoleteRecords.Batch batch;
+        try (var snapshot = backend.snapshot()) {
+            batch = round.nextBatch(
+                    snapshot.lookupCursor(Bucket.KEY),
+                    maxRecords,
+                    store.limits().compactionBatchBytes());
+        }
+        boolean isLast = scanComplete && round.endsWith(batch);
+        if (!backend.purge(generation, batch.revisionKeys(), batch.sums(), isLast ? new Revision(revision, 0) : null)) {
+            return;
+        }
+        removedRecords += batch.revisionKeys().size();
+        round.onRemoved(batch);
+        if (round.endsWith(batch)) {
+            round = new ObsoleteRecords();
+            earlierScannedRecords += roundScannedRecords;
+            roundScannedRecords = 0;
+        }
+        if (isLast) {
             finished = true;
             maintenance.onPurged(revision, removedRecords);
             if (hasher != null) {
                 hasher.finish();
             }
         }
-        return !finished;
     }
 
-    /// The result of scanning some records.
-    private static final class Batch {
-        final TreeSet<byte[]> removedKeys = new TreeSet<>(Arrays::compareUnsigned);
-        final Set<Revision> leaves = new HashSet<>();
-        RecordSums sums = RecordSums.EMPTY;
-        int scanned;
-        long bytes;
-        boolean isLast;
-
-        /// Null if the backend was replaced.
-        byte @Nullable [] resumeKey;
-
-        /// Adds a version's record, unless an interrupted compaction has already removed it.
-        void remove(@Nullable KeyVersion version, Cursor records) throws IOException {
-            if (version == null) {
-                return;
-            }
-            var key = version.tombstone()
-                    ? Revision.tombstoneKey(version.main(), version.sub())
-                    : Revision.putKey(version.main(), version.sub());
-            if (records.seek(key) && Arrays.equals(records.key(), key) && removedKeys.add(key)) {
-                sums = sums.plus(version.main(), version.sub(), version.tombstone(), version.checksum());
-                long main = version.sub() == 0 ? version.main() - version.main() % RECORDS_PER_LEAF : version.main();
-                var leaf = new Revision(main, version.sub() / RECORDS_PER_LEAF);
-                bytes += version.bytes() + (leaves.add(leaf) ? LEAF_BYTES : 0);
-            }
-        }
-    }
-
-    private Batch scan(View view, int maxRecords) throws IOException {
-        var batch = new Batch();
+    /// Adds to the round, and returns whether it is complete.
+    private boolean scan(View view) throws IOException {
         try (var snapshot = backend.snapshot()) {
             if (snapshot.generation() != generation || !view.isOf(snapshot)) {
-                return batch;
+                return false;
             }
             long firstRevision = hasher == null ? Math.max(0, maintenance.purgedRevision()) : 0;
-            var resumeKey = nextKey == null ? Revision.putKey(firstRevision, 0) : nextKey;
             var cursor = snapshot.cursor(Bucket.KEY);
-            var lookups = snapshot.lookupCursor(Bucket.KEY);
-            long maxBytes = store.limits().compactionBatchBytes();
-
-            for (var hasNext = cursor.seek(resumeKey);
-                    hasNext && batch.scanned < maxRecords && batch.bytes < maxBytes;
-                    batch.scanned++) {
+            var limits = store.limits();
+            var hasNext = cursor.seek(nextKey == null ? Revision.putKey(firstRevision, 0) : nextKey);
+            for (long bytes = 0; hasNext; hasNext = cursor.next()) {
                 var key = cursor.key();
                 if (!Revision.isKey(key)) {
                     throw store.verifier().corrupt("invalid revision in bucket key");
@@ -210,20 +198,26 @@ public final class Compaction {
                 if (Revision.mainOf(key) > revision) {
                     break;
                 }
-                resumeKey = Revision.putKey(Revision.mainOf(key), Revision.subOf(key) + 1);
+                boolean isFull = round.size() >= limits.compactionRoundRecords();
+                if (isFull || bytes >= limits.compactionBatchBytes()) {
+                    if (isFull) {
+                        round.seal();
+                    }
+                    return isFull;
+                }
                 var record = KeyValue.of(cursor.value());
-                batch.bytes += record.encoded().length;
-                examineRecord(view.index(), key, record, batch, lookups);
-                hasNext = cursor.next();
+                bytes += LOOKUP_BYTES + record.encoded().length;
+                examineRecord(view.index(), key, record);
+                nextKey = Revision.putKey(Revision.mainOf(key), Revision.subOf(key) + 1);
+                roundScannedRecords++;
             }
-            batch.isLast = batch.scanned < maxRecords && batch.bytes < maxBytes;
-            batch.resumeKey = resumeKey;
         }
-        return batch;
+        scanComplete = true;
+        round.seal();
+        return true;
     }
 
-    private void examineRecord(IndexSnapshot index, byte[] revisionKey, KeyValue record, Batch batch, Cursor lookups)
-            throws IOException {
+    private void examineRecord(IndexSnapshot index, byte[] revisionKey, KeyValue record) throws IOException {
         long main = Revision.mainOf(revisionKey);
         boolean createsKey = !Revision.isTombstone(revisionKey)
                 && main > maintenance.irregularRevision()
@@ -235,10 +229,12 @@ public final class Compaction {
         var version = store.verifier().verify(index, revisionKey, record);
         var key = IndexKeys.of(record.key());
         if (main > maintenance.purgedRevision()) {
-            batch.remove(index.versionBefore(key, main, version.sub()), lookups);
+            round.add(index.versionBefore(key, main, version.sub()));
         }
-        if (version.tombstone() && !isRetained(index, key, version)) {
-            batch.remove(version, lookups);
+        // This only estimates, since a revision can have many records. In the last round, the lookup would be wasted.
+        boolean isLastRound = revision - main < store.limits().compactionRoundRecords() - round.size();
+        if ((version.tombstone() || !isLastRound) && !isRetained(index, key, version)) {
+            round.add(version);
         }
         if (hasher != null) {
             hasher.add(revisionKey, record.encoded(), isRetained(index, key, version));

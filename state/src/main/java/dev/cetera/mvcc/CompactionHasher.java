@@ -2,7 +2,6 @@ package dev.cetera.mvcc;
 
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.Revision;
-import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /// Hashes the records that a [Compaction] scans. The result equals the [KvHash] at the compaction's revision just
@@ -14,7 +13,6 @@ final class CompactionHasher {
     private final long previousCompactRevision;
     private final CompactionHashes hashes;
 
-    private byte[] lastKey = {};
     private boolean hasLiveKey;
 
     /// @param previousCompactRevision the revision of the previous compaction; -1 for none
@@ -25,14 +23,10 @@ final class CompactionHasher {
         crc.update(Bucket.KEY.bytes());
     }
 
-    /// Adds a record unless it was already added, which happens when a batch is rescanned after the disk was full.
+    /// Adds the next record.
     ///
     /// @param retained whether the compaction keeps the record
     void add(byte[] revisionKey, byte[] record, boolean retained) {
-        if (Arrays.compareUnsigned(revisionKey, lastKey) <= 0) {
-            return;
-        }
-        lastKey = revisionKey;
         hasLiveKey |= retained && !Revision.isTombstone(revisionKey);
         if (retained || Revision.mainOf(revisionKey) > previousCompactRevision) {
             crc.update(revisionKey);

@@ -6,10 +6,10 @@ import dev.cetera.index.IndexLimits;
 
 /// The batch and node sizes of a [Store]. Immutable.
 ///
-/// @param compactionBatchRevisions the number of revisions that a [Compaction] scans in one step, which is one bolt
+/// @param compactionBatchRevisions the number of revisions that a [Compaction] removes in one step, which is one bolt
 ///     transaction of a few milliseconds
-/// @param compactionBatchBytes the bytes that one step scans and rewrites, since a bolt transaction keeps modified
-///     leaves in memory, including their values
+/// @param compactionBatchBytes the bytes that one step scans, and those of the leaves that it modifies
+/// @param compactionRoundRecords the number of obsolete records that a compaction collects before it removes them
 /// @param inlineRangeBytes the size up to which a range is served from memory; a larger one is read again in chunks
 /// @param maxHashedBackendBytes the backend size up to which a compaction computes etcd's hash, which scans the whole
 /// backend
@@ -18,6 +18,7 @@ public record StoreLimits(
         IndexLimits index,
         int compactionBatchRevisions,
         long compactionBatchBytes,
+        int compactionRoundRecords,
         long inlineRangeBytes,
         long maxHashedBackendBytes,
         long txnBytes) {
@@ -25,11 +26,24 @@ public record StoreLimits(
     /// faster in memory.
     private static final long TXN_BYTES = Math.min(HeapPlan.CURRENT.bytes(Budget.TRANSACTION) / 2, 16 << 20);
 
-    public static final StoreLimits DEFAULTS =
-            new StoreLimits(IndexLimits.DEFAULTS, 10_000, 16 << 20, 256 << 10, 16 << 20, TXN_BYTES);
+    /// A compaction has 16 MiB of heap. The rest is for the keys of a batch, whose values stay in the file.
+    private static final int ROUND_BYTES = 12 << 20;
+
+    public static final StoreLimits DEFAULTS = new StoreLimits(
+            IndexLimits.DEFAULTS,
+            10_000,
+            16 << 20,
+            ROUND_BYTES / ObsoleteRecords.RECORD_BYTES,
+            256 << 10,
+            16 << 20,
+            TXN_BYTES);
 
     public StoreLimits {
-        if (compactionBatchRevisions < 1 || compactionBatchBytes < 1 || inlineRangeBytes < 0 || txnBytes < 1) {
+        if (compactionBatchRevisions < 1
+                || compactionBatchBytes < 1
+                || compactionRoundRecords < 1
+                || inlineRangeBytes < 0
+                || txnBytes < 1) {
             throw new IllegalArgumentException("store limits are too small");
         }
     }
@@ -39,6 +53,7 @@ public record StoreLimits(
                 indexLimits,
                 compactionBatchRevisions,
                 compactionBatchBytes,
+                compactionRoundRecords,
                 inlineRangeBytes,
                 maxHashedBackendBytes,
                 txnBytes);
@@ -46,16 +61,45 @@ public record StoreLimits(
 
     public StoreLimits withCompactionBatchRevisions(int revisions) {
         return new StoreLimits(
-                index, revisions, compactionBatchBytes, inlineRangeBytes, maxHashedBackendBytes, txnBytes);
+                index,
+                revisions,
+                compactionBatchBytes,
+                compactionRoundRecords,
+                inlineRangeBytes,
+                maxHashedBackendBytes,
+                txnBytes);
+    }
+
+    public StoreLimits withCompactionRoundRecords(int records) {
+        return new StoreLimits(
+                index,
+                compactionBatchRevisions,
+                compactionBatchBytes,
+                records,
+                inlineRangeBytes,
+                maxHashedBackendBytes,
+                txnBytes);
     }
 
     public StoreLimits withMaxHashedBackendBytes(long bytes) {
         return new StoreLimits(
-                index, compactionBatchRevisions, compactionBatchBytes, inlineRangeBytes, bytes, txnBytes);
+                index,
+                compactionBatchRevisions,
+                compactionBatchBytes,
+                compactionRoundRecords,
+                inlineRangeBytes,
+                bytes,
+                txnBytes);
     }
 
     public StoreLimits withTxnBytes(long bytes) {
         return new StoreLimits(
-                index, compactionBatchRevisions, compactionBatchBytes, inlineRangeBytes, maxHashedBackendBytes, bytes);
+                index,
+                compactionBatchRevisions,
+                compactionBatchBytes,
+                compactionRoundRecords,
+                inlineRangeBytes,
+                maxHashedBackendBytes,
+                bytes);
     }
 }

@@ -2,8 +2,16 @@ package dev.cetera.mvcc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.disk.FakeDisk;
+import dev.cetera.schema.Bucket;
 import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class CompactionTest {
     @Test
@@ -18,10 +26,83 @@ class CompactionTest {
         while (compaction.step()) {
             store.releaseObsolete();
         }
-        assertThat(compaction.scannedRecords()).isEqualTo(600);
+        assertThat(compaction.progress()).isEqualTo(600);
         fixture.put(0, 200);
         assertThat(compaction.isBehind()).isFalse();
         fixture.put(0, 1);
         assertThat(compaction.isBehind()).isTrue();
+    }
+
+    @Test
+    void aStepScansAndRemovesABoundedNumberOfBytes() throws IOException {
+        var fixture = new IndexFixture();
+        for (int i = 0; i < 20; i++) {
+            put(fixture, 0, 1 << 20);
+        }
+        var compaction = begin(fixture);
+
+        assertThat(compaction.step()).isTrue();
+        assertThat(compaction.progress()).as("half of the scanned records").isBetween(1.0, 9.0);
+        assertThat(compaction.step()).isTrue();
+        assertThat(compaction.removedRecords()).isBetween(1L, 18L);
+        assertThat(compaction.step()).isFalse();
+        assertThat(compaction.removedRecords()).isEqualTo(19);
+    }
+
+    @Test
+    void theBatchLimitBoundsTheRemovalsOfEachStep() throws IOException {
+        var compaction = begin(new IndexFixture().put(0, 100).put(0, 100));
+        int steps = 1;
+        for (; compaction.step(7); steps++) {
+            assertThat(compaction.removedRecords()).isEqualTo(7L * steps);
+        }
+        assertThat(steps).isEqualTo(Math.ceilDiv(100, 7));
+    }
+
+    /// Nearly every leaf becomes empty, though its records are superseded at distant revisions.
+    @ParameterizedTest
+    @ValueSource(ints = {100_000, 500})
+    void leavesOfObsoleteRecordsAreFreedUnwrittenInOneRoundOrMany(int roundRecords) throws IOException {
+        var fixture = new IndexFixture(new FakeDisk(1), StoreLimits.DEFAULTS.withCompactionRoundRecords(roundRecords));
+        var random = new Random(1);
+        fixture.put(0, 600).compact();
+        for (int i = 0; i < 6_000; i++) {
+            put(fixture, random.nextInt(600), 1_000);
+        }
+        var compaction = begin(fixture);
+        long rewrites = 0;
+        for (boolean hasMore = true; hasMore; ) {
+            var before = leafPages(fixture);
+            hasMore = compaction.step(100);
+            rewrites += leafPages(fixture).stream()
+                    .filter(page -> !before.contains(page))
+                    .count();
+        }
+
+        assertThat(compaction.removedRecords()).isEqualTo(6_000);
+        // There were 2,000 leaves. The 600 live records are in at most as many, and each step may end within one.
+        assertThat(rewrites).isLessThan(600 + 2 * 60);
+    }
+
+    private static Set<Long> leafPages(IndexFixture fixture) throws IOException {
+        var pages = new HashSet<Long>();
+        try (var snapshot = fixture.backend.snapshot()) {
+            for (var cursor = snapshot.cursor(Bucket.KEY); cursor.next(); ) {
+                pages.add(cursor.currentLeaf().pageId());
+            }
+        }
+        return pages;
+    }
+
+    private static void put(IndexFixture fixture, int key, int bytes) throws IOException {
+        Operation.run(fixture.store, List.of(new Operation.Put(IndexFixture.key(key), new byte[bytes], 0)));
+    }
+
+    private static Compaction begin(IndexFixture fixture) throws IOException {
+        var compaction = ((Outcome.Success<Compaction>)
+                        fixture.store.compact(fixture.store.view().revision()))
+                .value();
+        fixture.commitAndMaintain();
+        return compaction;
     }
 }

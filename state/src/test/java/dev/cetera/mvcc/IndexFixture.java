@@ -39,7 +39,10 @@ final class IndexFixture {
 
     /// @param cacheBytes see [IndexLimits]; without a cache, no run has a hash index
     IndexFixture(FakeDisk disk, int mergedEntries, long cacheBytes) throws IOException {
-        var limits = StoreLimits.DEFAULTS.withIndex(new IndexLimits(8, 8_000, 512, cacheBytes, mergedEntries, 4));
+        this(disk, StoreLimits.DEFAULTS.withIndex(new IndexLimits(8, 8_000, 512, cacheBytes, mergedEntries, 4)));
+    }
+
+    IndexFixture(FakeDisk disk, StoreLimits limits) throws IOException {
         this.disk = disk;
         disk.createDirectories(Path.of("/data"));
         disk.syncDirectory(Path.of("/"));

@@ -89,7 +89,9 @@ class StoreModelTest {
                     random.nextInt(4000),
                     1 + random.nextInt(30),
                     1 + random.nextInt(3));
-            var limits = random.nextInt(8) == 0 ? StoreLimits.DEFAULTS : StoreLimits.DEFAULTS.withIndex(index);
+            var limits = random.nextInt(8) == 0
+                    ? StoreLimits.DEFAULTS
+                    : StoreLimits.DEFAULTS.withIndex(index).withCompactionRoundRecords(1 + random.nextInt(20));
             return Store.restore(backend, limits, new IndexSettings(INDEX, log::add));
         }
 
@@ -490,33 +492,19 @@ class StoreModelTest {
     void interruptedCompactionDoesNotLowerRevisionAfterRestart() throws IOException {
         var scenario = new Scenario(1);
         scenario.append(new Entry.Txn(List.of(new Operation.Put(new byte[] {1}, new byte[0], 0))));
+        scenario.append(new Entry.Txn(List.of(new Operation.Put(new byte[] {1}, new byte[0], 0))));
         scenario.append(new Entry.Txn(List.of(new Operation.Delete(new byte[] {1}, new byte[0]))));
-        scenario.append(new Entry.Compact(3));
+        scenario.append(new Entry.Compact(4));
         var compaction = scenario.compactions.getFirst();
         assertThat(compaction.step(1)).isTrue();
-        assertThat(compaction.step(1)).isTrue();
+        assertThat(compaction.removedRecords()).isEqualTo(1);
 
         var restored = Store.restore(scenario.backend);
-        assertThat(restored.store().view().revision()).isEqualTo(3);
-        assertThat(restored.store().view().compactRevision()).isEqualTo(3);
+        assertThat(restored.store().view().revision()).isEqualTo(4);
+        assertThat(restored.store().view().compactRevision()).isEqualTo(4);
         var unfinished = Objects.requireNonNull(restored.unfinishedCompaction());
         assertThat(unfinished.step()).isFalse();
         assertThat(Store.restore(scenario.backend).unfinishedCompaction()).isNull();
-    }
-
-    @Test
-    void compactionStepIsBoundedInBytes() throws IOException {
-        var scenario = new Scenario(1);
-        for (var i = 0; i < 20; i++) {
-            Operation.run(scenario.store, List.of(new Operation.Put(new byte[] {1}, new byte[1 << 20], 0)));
-        }
-        var compaction = (Outcome.Success<Compaction>) scenario.store.compact(21);
-        scenario.backend.consistentIndex(1);
-        assertThat(compaction.value().step()).isTrue();
-        assertThat(compaction.value().removedRecords()).isBetween(1L, 18L);
-        assertThat(compaction.value().step()).isTrue();
-        assertThat(compaction.value().step()).isFalse();
-        assertThat(compaction.value().removedRecords()).isEqualTo(19);
     }
 
     /// The applier would wait for the disk at each key of a large lease.

@@ -56,7 +56,7 @@ public final class BackendInvariants {
                 : Optional.of("the presence of meta key term is wrong for cluster version " + version);
     }
 
-    private static Optional<String> checkCompaction(Snapshot snapshot) throws IOException {
+    static Optional<String> checkCompaction(Snapshot snapshot) throws IOException {
         var finishedCompaction = snapshot.get(Bucket.META, MetaKey.FINISHED_COMPACTION.bytes());
         if (finishedCompaction == null || !snapshot.has(Bucket.KEY)) {
             return Optional.empty();

@@ -13,6 +13,7 @@
 /// | a request is served if and only if its user has permission | [AccessRules] |
 /// | members with the same index hold the same data | [ReplicaConsistency] |
 /// | a member's backend holds exactly what it should | [BackendInvariants] |
+/// | every commit of a compaction leaves a valid backend | [CompactionRules] |
 /// | every call gets a response while no fault is active | [Availability] |
 ///
 /// [StrictSerializability] searches for an order of all operations in which every response is correct. The other

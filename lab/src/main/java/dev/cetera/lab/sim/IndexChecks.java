@@ -10,6 +10,7 @@ import dev.cetera.disk.FakeDisk;
 import dev.cetera.index.IndexDirectory;
 import dev.cetera.index.IndexLimits;
 import dev.cetera.index.KeyIndex;
+import dev.cetera.lab.check.CompactionRules;
 import dev.cetera.mvcc.Scrub;
 import dev.cetera.mvcc.Store;
 import dev.cetera.schema.MetaKey;
@@ -94,7 +95,8 @@ public final class IndexChecks {
         return indexDisk;
     }
 
-    /// Checks that a start has reused the files if they were intact, and has deleted all others.
+    /// Checks that a start has reused the files if they were intact, and has deleted all others. From then on, each
+    /// commit is checked against [CompactionRules].
     void afterStart(StateMachine machine) throws IOException {
         var runs = indexDisk.takeBackendReplaced() ? null : startRuns;
         boolean resumed = interruptedRebuild && runs == null && !indexDisk.hasDeletedRebuildState();
@@ -125,6 +127,7 @@ public final class IndexChecks {
                 storedFiles.equals(List.copyOf(neededFiles)),
                 () -> name + " keeps the index files " + storedFiles + ", and uses " + openFiles);
         damaged = false;
+        CompactionRules.enforce(machine.backend());
         try (var file = machine.backend().snapshot()) {
             compactedAtStart = file.compactRevision(MetaKey.FINISHED_COMPACTION);
         }

@@ -414,16 +414,13 @@ public final class Committer implements Loop.BatchHandler<Committer.Task> {
         // Steps may wait for a large transaction, so the time counts from the end of the first.
         long deadlineNanos = 0;
         for (int step = 0; ; step++) {
-            long scanned = compaction.scannedRecords();
+            double progress = compaction.progress();
             long startNanos = time.nanos();
             boolean hasMore = compaction.step();
             long now = time.nanos();
             metrics.mvcc.compactionPause.observeNanos(now - startNanos);
             deadlineNanos = step == 0 ? now + MAX_CATCH_UP_NANOS : deadlineNanos;
-            if (!hasMore
-                    || !compaction.isBehind()
-                    || compaction.scannedRecords() == scanned
-                    || now - deadlineNanos >= 0) {
+            if (!hasMore || !compaction.isBehind() || compaction.progress() <= progress || now - deadlineNanos >= 0) {
                 return hasMore;
             }
         }
