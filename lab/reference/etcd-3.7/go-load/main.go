@@ -14,6 +14,8 @@
 //	put CLIENTS COUNT MILLIS  writes until COUNT requests are done or MILLIS have passed; 0 is no limit
 //	get CLIENTS COUNT MILLIS  the same with linearizable reads of one key
 //	steady RATE MILLIS        writes at a fixed rate per second, through one client that has all endpoints
+//	compact                   compacts the history up to the previous compact command, as kube-apiserver does, and
+//	                          waits until the first endpoint has removed it
 //	nodes N                   adds the objects of Kubernetes nodes until there are N
 //	kubernetes MILLIS         sends the traffic of these nodes
 //	objects N                 creates the N Lease objects that overwrite and update write, beside one watcher
@@ -53,6 +55,7 @@ type generator struct {
 	keys        keySpace
 	cluster     kubernetes
 	leases      nodeLeases
+	compactor   compactor
 }
 
 func main() {
@@ -94,6 +97,13 @@ func (g *generator) run(line string, results *recorder) error {
 		return g.connect(args[0], results)
 	case name == "steady" && len(args) == 2 && args[0] > 0:
 		return g.steady(args[0], millis(args[1]), results)
+	case name == "compact" && len(args) == 0:
+		client, err := g.dial(g.endpoints[0])
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		return g.compactor.run(client, results)
 	case name == "first" && len(args) == 0:
 		return g.first(results)
 	case len(g.connections) == 0:

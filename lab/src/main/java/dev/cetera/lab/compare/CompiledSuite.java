@@ -3,7 +3,9 @@ package dev.cetera.lab.compare;
 import java.io.IOException;
 import java.util.List;
 
-/// Measures the steady state, in which the compilers take under 2% of the members' CPU time. Stateless.
+/// Measures the steady state, in which the compilers take under 2% of the members' CPU time. Each interval of
+/// saturating
+/// puts includes a compaction. Stateless.
 final class CompiledSuite {
     private static final double STEADY_SHARE = 0.02;
     private static final int CLIENTS = 1_000;
@@ -19,7 +21,8 @@ final class CompiledSuite {
     private static final int LIGHT_INTERVAL_MINUTES = 6;
     private static final int LIGHT_INTERVALS = 5;
 
-    private record Interval(GoLoad.Outcome outcome, double compilerShare) {}
+    /// @param diskKilobytes for each write; NaN if the interval has no compaction
+    private record Interval(GoLoad.Outcome outcome, double compilerShare, double diskKilobytes) {}
 
     private CompiledSuite() {}
 
@@ -49,6 +52,9 @@ final class CompiledSuite {
                 run.record(name + ", requests before", (double) (before * run.scaled(requests)));
                 run.record(name + ", per second", interval.outcome.perSecond());
                 run.record(name + ", CPU of each in µs", interval.outcome.cpuMicrosPerOperation());
+                if (!Double.isNaN(interval.diskKilobytes)) {
+                    run.record(name + ", KB to each disk", interval.diskKilobytes);
+                }
                 return;
             }
         }
@@ -71,9 +77,13 @@ final class CompiledSuite {
 
     private static Interval interval(Run run, GoLoad load, String command, long... arguments) throws IOException {
         double before = run.compilerSeconds();
-        var outcome = load.run(command, arguments);
+        var result = command.equals("put")
+                ? load.runAndCompact(command, arguments)
+                : new GoLoad.CompactedWrites(load.run(command, arguments), Double.NaN);
+        var outcome = result.outcome();
         double seconds = run.compilerSeconds() - before;
         // The sum falls when an idle compiler thread exits. Such an interval proves nothing.
-        return new Interval(outcome, seconds < 0 ? 1 : seconds / Math.max(outcome.cpuSeconds(), 0.01));
+        return new Interval(
+                outcome, seconds < 0 ? 1 : seconds / Math.max(outcome.cpuSeconds(), 0.01), result.diskKilobytes());
     }
 }

@@ -3,6 +3,7 @@ package dev.cetera.lab.compare;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.ReferencePrograms;
+import dev.cetera.lab.load.DiskFigures;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
@@ -53,6 +54,30 @@ final class GoLoad implements AutoCloseable {
         start(name, arguments);
         var outcome = await();
         return new Outcome(outcome.operations, outcome.seconds, outcome.p99Millis, Run.cpuSeconds(cluster) - cpuBefore);
+    }
+
+    /// The result of some writes and their compaction.
+    ///
+    /// @param outcome the operations and latencies of the writes, with the time and the CPU time of both
+    /// @param diskKilobytes what each member has written to the disk for one write
+    record CompactedWrites(Outcome outcome, double diskKilobytes) {}
+
+    /// Runs a command that writes, and then compacts the writes of the previous call. A store that takes writes for
+    /// long is compacted all the time. Nothing else may write to the members' disk.
+    CompactedWrites runAndCompact(String name, long... arguments) throws IOException {
+        var directory = cluster.member(0).dataDir();
+        long bytesBefore = DiskFigures.writtenBytes(directory);
+        var writes = run(name, arguments);
+        var compaction = run("compact");
+        double bytes = (double) (DiskFigures.writtenBytes(directory) - bytesBefore)
+                / cluster.members().size();
+        return new CompactedWrites(
+                new Outcome(
+                        writes.operations,
+                        writes.seconds + compaction.seconds,
+                        writes.p99Millis,
+                        writes.cpuSeconds + compaction.cpuSeconds),
+                bytes / 1e3 / writes.operations);
     }
 
     /// Waits until all members are healthy. Polling from this JVM would take CPU time from members that are starting.

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.List;
 
 /// Measures the CPU time of a write in those threads of a leader that exist only once. On a host with many cores, the
-/// busiest of them limits the rate. Stateless.
+/// busiest of them limits the rate. A write includes its share of a compaction. Stateless.
 final class SerialSuite {
     private static final List<String> SINGLE_THREADS = List.of("apply", "bolt", "member", "raft", "wal", "watch");
 
@@ -15,8 +15,8 @@ final class SerialSuite {
 
     private static final int CONNECTIONS = 10;
     private static final int CLIENTS = 1_000;
-    private static final int WARM_UP_WRITES = 400_000;
-    private static final int MEASURED_WRITES = 100_000;
+    private static final int WARM_UP_INTERVALS = 4;
+    private static final int INTERVAL_WRITES = 100_000;
     private static final int SINGLE_CLIENT_PUTS = 2_000;
 
     private SerialSuite() {}
@@ -51,14 +51,18 @@ final class SerialSuite {
     }
 
     private static void measure(Run run, GoLoad load, Member leader, String command, String name) throws IOException {
-        load.run(command, CLIENTS, run.scaled(WARM_UP_WRITES));
+        for (int i = 0; i < WARM_UP_INTERVALS; i++) {
+            load.runAndCompact(command, CLIENTS, run.scaled(INTERVAL_WRITES));
+        }
         var before = ProcessFigures.cpuNanosByThread(leader.pid());
-        var writes = load.run(command, CLIENTS, run.scaled(MEASURED_WRITES));
+        var interval = load.runAndCompact(command, CLIENTS, run.scaled(INTERVAL_WRITES));
+        var writes = interval.outcome();
         var after = ProcessFigures.cpuNanosByThread(leader.pid());
         if (!run.cluster().leader().equals(leader)) {
             throw new IOException("the leader has changed during the measurement");
         }
         run.record(name + ", CPU of all members, µs", writes.cpuMicrosPerOperation());
+        run.record(name + ", KB to each disk", interval.diskKilobytes());
         if (run.isEtcd()) {
             return; // Go's threads have no fixed tasks
         }

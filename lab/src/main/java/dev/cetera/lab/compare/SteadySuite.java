@@ -7,8 +7,8 @@ final class SteadySuite {
     private static final int PUTS_PER_SECOND = 1_000;
     private static final int SETTLE_MILLIS = 10_000;
     private static final int IDLE_MILLIS = 10_000;
-    private static final int MEASURE_MILLIS = 20_000;
-    private static final int WARM_UP_MILLIS = 60_000;
+    private static final int INTERVAL_MILLIS = 20_000;
+    private static final int WARM_UP_INTERVALS = 3;
 
     private SteadySuite() {}
 
@@ -16,8 +16,12 @@ final class SteadySuite {
         run.record("idle after the start, CPU per member, % of a core", idlePercent(run));
 
         try (var load = new GoLoad(run.cluster())) {
-            load.run("steady", PUTS_PER_SECOND, run.scaled(WARM_UP_MILLIS));
-            var puts = load.run("steady", PUTS_PER_SECOND, run.scaled(MEASURE_MILLIS));
+            for (int i = 0; i < WARM_UP_INTERVALS; i++) {
+                load.runAndCompact("steady", PUTS_PER_SECOND, run.scaled(INTERVAL_MILLIS));
+            }
+            var interval = load.runAndCompact("steady", PUTS_PER_SECOND, run.scaled(INTERVAL_MILLIS));
+            var puts = interval.outcome();
+            run.record("1,000 puts a second, KB to each disk", interval.diskKilobytes());
             run.record("1,000 puts a second, CPU per put, µs", puts.cpuMicrosPerOperation());
             run.record("1,000 puts a second, p99 in ms", puts.p99Millis());
             run.record("idle after that load, CPU per member, % of a core", idlePercent(run));

@@ -7,9 +7,9 @@ import java.util.Locale;
 
 /// A kind of cluster and the measurements that are taken on it.
 enum Suite {
-    COMPILED("3 members, steady state", 3, Links.PLAINTEXT, CompiledSuite::measure),
+    COMPILED("3 members, TLS, steady state", 3, Links.MUTUAL_TLS, CompiledSuite::measure),
     LIGHT("1 member, 100 puts a second", 1, Links.PLAINTEXT, CompiledSuite::measureLightLoad),
-    STEADY("3 members", 3, Links.PLAINTEXT, SteadySuite::measure),
+    STEADY("3 members, TLS", 3, Links.MUTUAL_TLS, SteadySuite::measure),
     ONE("1 member", 1, Links.PLAINTEXT, KeyValueSuite::measureAll),
     THREE("3 members", 3, Links.PLAINTEXT, KeyValueSuite::measureAll),
     ONE_COLD("1 member", 1, Links.PLAINTEXT, KeyValueSuite::measureStart),

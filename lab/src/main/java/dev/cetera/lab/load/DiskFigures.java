@@ -32,7 +32,7 @@ public final class DiskFigures {
     /// Returns the bytes that all processes have written to the directory's block device, or 0 if the file system
     /// has no such device. The kernel's per-process counter is unsuitable: it counts pages as they become dirty,
     /// so large folios inflate every small write.
-    static long writtenBytes(Path directory) throws IOException {
+    public static long writtenBytes(Path directory) throws IOException {
         long device = (Long) Files.getAttribute(directory, "unix:dev");
         long major = (device >> 8 & 0xfff) | (device >> 32 & ~0xfff);
         long minor = (device & 0xff) | (device >> 12 & ~0xff);

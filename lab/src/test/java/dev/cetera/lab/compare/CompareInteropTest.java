@@ -45,7 +45,7 @@ class CompareInteropTest {
 
         assertThat(code).isZero();
         assertThat(out.toString().lines().skip(2))
-                .hasSize(114)
+                .hasSize(120)
                 .allMatch(row -> row.matches("\\| [^|]+ \\| [\\d,.]+ \\| - \\|"))
                 .anyMatch(row -> row.matches("\\| 1 member: gets per second, after 50,000 \\| [1-9].*"));
     }
