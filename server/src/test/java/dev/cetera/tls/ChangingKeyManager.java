@@ -1,8 +1,6 @@
 package dev.cetera.tls;
 
 import dev.cetera.tls.TestCa.SignedCertificate;
-/// Presents the current certificate in each full handshake. A client with it keeps its sessions across a renewal, as
-/// many foreign clients do.
 import java.net.Socket;
 import java.security.Principal;
 import java.security.PrivateKey;
@@ -12,6 +10,8 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
+/// Presents the current certificate in each full handshake. A client with it keeps its sessions across a renewal, as
+/// many foreign clients do.
 public final class ChangingKeyManager extends X509ExtendedKeyManager {
     private final Supplier<SignedCertificate> identity;
 
