@@ -29,7 +29,6 @@ import javax.net.ssl.X509TrustManager;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -41,11 +40,8 @@ class SessionResumptionTest {
     private static final Duration TWO_DAYS = Duration.ofDays(2);
     private static final long HANDSHAKE_MILLIS = 10_000;
 
-    @Parameter(0)
-    String version;
-
-    @Parameter(1)
-    Protocols protocols;
+    private final String version;
+    private final Protocols protocols;
 
     @TempDir
     Path directory;
@@ -58,6 +54,11 @@ class SessionResumptionTest {
     private SSLContext resumingClient;
     private SignedCertificate identity;
     private int fullHandshakes;
+
+    SessionResumptionTest(String version, Protocols protocols) {
+        this.version = version;
+        this.protocols = protocols;
+    }
 
     @BeforeEach
     void createClient() throws GeneralSecurityException {
