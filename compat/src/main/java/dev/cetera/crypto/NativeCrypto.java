@@ -2,12 +2,15 @@ package dev.cetera.crypto;
 
 import com.amazon.corretto.crypto.provider.AmazonCorrettoCryptoProvider;
 import com.amazon.corretto.crypto.provider.SelfTestStatus;
+import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
 import java.security.Security;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
+import javax.crypto.Cipher;
+import javax.crypto.NoSuchPaddingException;
 import org.jspecify.annotations.Nullable;
 
 /// Makes the JVM prefer the Amazon Corretto Crypto Provider (ACCP) for the algorithms of a [Scope]. The JDK's
@@ -23,10 +26,9 @@ public final class NativeCrypto {
 
     /// The algorithms that ACCP computes.
     public enum Scope {
-        /// RSA, ECDSA and Ed25519 signatures and EC keys, for a server. C2 soon makes the JDK's AES as fast as ACCP's,
-        /// which keeps up to 32 KiB of heap for each connection.
-        SIGNATURES,
-        /// Also AES-GCM and SHA-256, for a program that has few connections and runs without C2.
+        /// RSA, ECDSA and Ed25519 signatures, EC keys and AES-GCM, for a server.
+        SIGNATURES_AND_CIPHER,
+        /// Also SHA-256, for a program that runs without C2.
         SIGNATURES_AND_DATA;
 
         private boolean includes(String type, String algorithm) {
@@ -37,7 +39,7 @@ public final class NativeCrypto {
                 case "KeyFactory" -> name.equals("RSA") || name.equals("EC");
                 // A Java client generates a P-256 key for each handshake, also if the server then selects X25519.
                 case "KeyPairGenerator" -> name.equals("EC");
-                case "Cipher" -> this == SIGNATURES_AND_DATA && name.equals("AES/GCM/NOPADDING");
+                case "Cipher" -> name.equals("AES/GCM/NOPADDING");
                 case "MessageDigest" -> this == SIGNATURES_AND_DATA && name.equals("SHA-256");
                 default -> false;
             };
@@ -84,16 +86,40 @@ public final class NativeCrypto {
     private static final class ScopedProvider extends Provider {
         private final Provider delegate;
         private final Scope scope;
+        private final Service cipher;
 
         ScopedProvider(Provider delegate, Scope scope) {
             super(PROVIDER_NAME, delegate.getVersionStr(), "Selected algorithms of " + delegate.getName());
             this.delegate = delegate;
             this.scope = scope;
+            this.cipher = new CipherService(this, delegate);
         }
 
         @Override
         public @Nullable Service getService(String type, String algorithm) {
-            return scope.includes(type, algorithm) ? delegate.getService(type, algorithm) : null;
+            if (!scope.includes(type, algorithm)) {
+                return null;
+            }
+            return type.equals(cipher.getType()) ? cipher : delegate.getService(type, algorithm);
+        }
+    }
+
+    /// Offers the AES-GCM of another provider as a [WholeRecordCipher].
+    private static final class CipherService extends Provider.Service {
+        private final Provider delegate;
+
+        CipherService(Provider provider, Provider delegate) {
+            super(provider, "Cipher", "AES/GCM/NoPadding", WholeRecordCipher.class.getName(), null, null);
+            this.delegate = delegate;
+        }
+
+        @Override
+        public Object newInstance(@Nullable Object parameter) throws NoSuchAlgorithmException {
+            try {
+                return new WholeRecordCipher(Cipher.getInstance(getAlgorithm(), delegate));
+            } catch (NoSuchPaddingException e) {
+                throw new NoSuchAlgorithmException(e);
+            }
         }
     }
 }

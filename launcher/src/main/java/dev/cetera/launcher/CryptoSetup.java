@@ -33,7 +33,7 @@ final class CryptoSetup {
     }
 
     private static void install() {
-        NativeCrypto.install(NativeCrypto.Scope.SIGNATURES)
+        NativeCrypto.install(NativeCrypto.Scope.SIGNATURES_AND_CIPHER)
                 .ifPresent(reason -> LOG.info("cannot load the native cryptography provider (" + reason
                         + "); using the JDK's, whose first TLS handshakes are slower"));
     }

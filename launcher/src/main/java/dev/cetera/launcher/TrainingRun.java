@@ -46,7 +46,7 @@ final class TrainingRun {
         var directory = Path.of(args[0]);
         boolean withCluster = List.of(args).contains("cluster");
         // Before the first key is generated, or the JDK's arithmetic would get profiles in the cache.
-        var _ = NativeCrypto.install(NativeCrypto.Scope.SIGNATURES);
+        var _ = NativeCrypto.install(NativeCrypto.Scope.SIGNATURES_AND_CIPHER);
         TrainingCertificates.generate(directory);
         var ports = freePorts(3);
         var clientUrls = url("http", ports.get(0)) + "," + url("https", ports.get(1));

@@ -57,7 +57,8 @@ public @interface WithEachCryptoProvider {
         public void beforeClassTemplateInvocation(ExtensionContext context) throws GeneralSecurityException {
             Security.removeProvider(NativeCrypto.PROVIDER_NAME);
             if (context.getDisplayName().equals(NATIVE)) {
-                assertThat(NativeCrypto.install(NativeCrypto.Scope.SIGNATURES)).isEmpty();
+                assertThat(NativeCrypto.install(NativeCrypto.Scope.SIGNATURES_AND_CIPHER))
+                        .isEmpty();
             }
             assertProviderOf(context);
         }
