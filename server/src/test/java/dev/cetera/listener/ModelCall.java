@@ -4,8 +4,11 @@ import static dev.cetera.rpc.DirectConnection.Frames.PREFIX_BYTES;
 
 import dev.cetera.listener.ModelConnection.Library;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import java.io.ByteArrayOutputStream;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// A call on a [ModelConnection], and the application that reads its messages one at a time. Positions count the bytes
@@ -36,6 +39,8 @@ final class ModelCall {
 
     private boolean putsAfterEachMessage;
     private @Nullable ModelCall awaitedCall;
+    private @Nullable Consumer<byte[]> messageListener;
+    private final ByteArrayOutputStream message = new ByteArrayOutputStream();
 
     ModelCall(ModelConnection connection, int id) {
         this.connection = connection;
@@ -56,6 +61,12 @@ final class ModelCall {
     /// Waits for a put on the same connection before it reads on.
     ModelCall putAfterEachMessage() {
         putsAfterEachMessage = true;
+        return this;
+    }
+
+    /// Passes on each message that arrives from now on, for which the stream must be between two messages.
+    ModelCall onMessage(Consumer<byte[]> listener) {
+        messageListener = listener;
         return this;
     }
 
@@ -83,14 +94,24 @@ final class ModelCall {
         while (data.isReadable()) {
             if (receivedPosition < prefixPosition) {
                 int length = (int) Math.min(data.readableBytes(), prefixPosition - receivedPosition);
-                data.skipBytes(length);
                 receivedPosition += length;
+                onContent(data.readSlice(length));
             } else {
                 declaredBytes = (declaredBytes << 8) | data.readUnsignedByte();
                 if (++receivedPosition == prefixPosition + PREFIX_BYTES) {
                     prefixPosition = receivedPosition + declaredBytes;
                     messageEnds.add(prefixPosition);
                 }
+            }
+        }
+    }
+
+    private void onContent(ByteBuf content) {
+        if (messageListener != null) {
+            message.writeBytes(ByteBufUtil.getBytes(content));
+            if (receivedPosition == prefixPosition) {
+                messageListener.accept(message.toByteArray());
+                message.reset();
             }
         }
     }

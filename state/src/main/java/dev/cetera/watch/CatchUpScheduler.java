@@ -152,14 +152,30 @@ final class CatchUpScheduler {
                 } else if (events != null && group.nextRevision <= page.endRevision()) {
                     if (events.isEmpty()) {
                         registry.moveTo(watcher, page.endRevision() + 1);
-                    } else if (stream.canSend(events)) {
-                        watcher.send(events, page.endRevision(), limits, counters);
-                        registry.moveTo(watcher, page.endRevision() + 1);
+                    } else {
+                        send(watcher, events, page.endRevision());
                     }
                 }
             }
         }
         stream.flush();
+    }
+
+    /// Sends as much of a page's events as the stream can take, and advances the watcher past that.
+    private void send(Watcher watcher, Events events, long endRevision) {
+        var unsent = events;
+        for (var prefix = watcher.stream.sendablePrefix(unsent);
+                !prefix.isEmpty();
+                prefix = watcher.stream.sendablePrefix(unsent)) {
+            boolean isLast = prefix.count() == unsent.count();
+            long revision = isLast ? endRevision : prefix.lastRevision();
+            watcher.send(prefix, revision, limits, counters);
+            registry.moveTo(watcher, revision + 1);
+            if (isLast) {
+                return;
+            }
+            unsent = unsent.skip(prefix.count());
+        }
     }
 
     /// Sends the part that a transfer has read. Once begun, a response is completed even if its watch is canceled.

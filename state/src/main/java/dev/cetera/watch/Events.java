@@ -18,6 +18,7 @@ public final class Events {
 
     private final List<EncodedEvent> events;
     private final long size;
+    private final long firstRevisionSize;
 
     /// The arrays that [#writeTo] writes for a large response. Created lazily; a race creates equal copies.
     private volatile @Nullable List<byte[]> joinedArrays;
@@ -31,10 +32,15 @@ public final class Events {
     Events(List<EncodedEvent> events) {
         this.events = List.copyOf(events);
         long sum = 0;
+        long firstRevisionSum = 0;
         for (var event : this.events) {
             sum += event.size();
+            if (event.revision == this.events.getFirst().revision) {
+                firstRevisionSum = sum;
+            }
         }
         this.size = sum;
+        this.firstRevisionSize = firstRevisionSum;
     }
 
     /// Returns the events of several parts, in order.
@@ -67,6 +73,28 @@ public final class Events {
     /// Returns the size of the encoded `events` fields in bytes.
     public long size() {
         return size;
+    }
+
+    long firstRevisionSize() {
+        return firstRevisionSize;
+    }
+
+    /// Returns as many whole revisions from the start as fit in a size, which may be none.
+    Events prefix(long maxBytes) {
+        int end = 0;
+        long bytes = 0;
+        for (int i = 0; i < events.size() && bytes + events.get(i).size() <= maxBytes; i++) {
+            bytes += events.get(i).size();
+            if (i + 1 == events.size() || events.get(i + 1).revision != events.get(i).revision) {
+                end = i + 1;
+            }
+        }
+        return end == 0 ? NONE : new Events(events.subList(0, end));
+    }
+
+    /// Returns the events that follow the first `count`.
+    Events skip(int count) {
+        return new Events(events.subList(count, events.size()));
     }
 
     /// Writes the repeated field `events` of a `WatchResponse`. A large response is written almost entirely in

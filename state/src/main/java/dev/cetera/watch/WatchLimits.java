@@ -28,7 +28,7 @@ public record WatchLimits(
 
     /// Large enough that handing a part from thread to thread costs little, and small enough that hundreds of streams
     /// can have one in flight.
-    private static final long MAX_PART_BYTES = 128 << 10;
+    static final long MAX_PART_BYTES = 128 << 10;
 
     /// Holds a put of the default maximum size with its previous value, after a full page.
     private static final long MAX_BUFFERED_BYTES = 8 << 20;

@@ -6,9 +6,15 @@ public interface WatchSink {
     /// transport is writable again.
     boolean isReady();
 
-    /// Returns whether there is memory for a response of this size. If not, [#isReady] is false until there is.
-    default boolean hasMemoryFor(long eventBytes) {
+    /// Returns whether there is memory for a response of this size. If not, [#isReady] is false until there is memory
+    /// for it, or for a prefix that holds its first revision.
+    default boolean hasMemoryFor(long eventBytes, long firstRevisionBytes) {
         return true;
+    }
+
+    /// Returns how much of the response for which there was no memory may be sent now, as a response of its own.
+    default long maxPrefixBytes() {
+        return 0;
     }
 
     /// Sends one response. Allowed at any time, but once [#isReady] is false the hub only completes responses that

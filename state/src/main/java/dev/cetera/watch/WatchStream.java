@@ -58,6 +58,11 @@ public final class WatchStream {
         return watcherBytes;
     }
 
+    /// Returns whether any of its watchers has to catch up.
+    public boolean isBehind() {
+        return !unsynced.isEmpty() || transfer != null;
+    }
+
     /// Queues the response with which the member cancels one of the watches.
     ///
     /// @param finalResponse the watch's final response
@@ -76,13 +81,25 @@ public final class WatchStream {
         }
         // The size of a part is unknown, and one that has been read cannot wait.
         return transfer != null
-                ? sink.isReady() && sink.hasMemoryFor(Long.MAX_VALUE)
+                ? sink.isReady() && sink.hasMemoryFor(WatchLimits.MAX_PART_BYTES, WatchLimits.MAX_PART_BYTES)
                 : !unsynced.isEmpty() && canSendEvents();
     }
 
     /// Returns whether these events can be sent now.
     boolean canSend(Events events) {
-        return canSendEvents() && sink.hasMemoryFor(events.size());
+        return canSendEvents() && hasMemoryFor(events);
+    }
+
+    private boolean hasMemoryFor(Events events) {
+        return sink.hasMemoryFor(events.size(), events.firstRevisionSize());
+    }
+
+    /// Returns the first whole revisions of these events that can be sent now, which may be all or none.
+    Events sendablePrefix(Events events) {
+        if (!canSendEvents()) {
+            return Events.NONE;
+        }
+        return hasMemoryFor(events) ? events : events.prefix(sink.maxPrefixBytes());
     }
 
     /// Returns whether events can be sent now.

@@ -3,6 +3,7 @@ package dev.cetera.rpc.watch;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.api.etcdserverpb.WatchRequest;
+import dev.cetera.memory.UnsentBudget;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.rpc.ClientConnection;
@@ -14,6 +15,7 @@ import dev.cetera.rpc.call.Client;
 import dev.cetera.rpc.call.ClientRequest;
 import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.interceptor.CallerContext;
+import dev.cetera.rpc.watch.ReadingMeter.Pace;
 import dev.cetera.version.Feature;
 import dev.cetera.watch.EventFilter;
 import dev.cetera.watch.KeyRange;
@@ -35,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 /// hub's order.
 ///
 /// Events flow after a half-close by the client, until the call is cancelled.
-final class WatchCall extends ServerCall.Listener<InputStream> implements WatchSink {
+final class WatchCall extends ServerCall.Listener<InputStream> implements WatchSink, TurnQueue.Stream {
     private static final String EMPTY_RANGE = "mvcc: watcher range is empty";
     private static final String TOO_MANY_WATCHERS =
             "rpc error: code = ResourceExhausted desc = etcdserver: too many watchers; cancel some, or raise -Xmx";
@@ -81,8 +83,13 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     /// Whether a large revision is being sent.
     private boolean transferring;
 
-    /// The size of the response that did not fit, until the next is sent. History is not read again before it fits.
+    private final ReadingMeter meter = new ReadingMeter();
+
+    /// The size of the large response that waits for a turn, or 0. History is not read again before it can be sent.
     private long awaitedBytes;
+
+    /// Whether that response starts with a small revision.
+    private boolean isDivisible;
 
     private boolean flushScheduled;
     private boolean hasHadWatch;
@@ -215,6 +222,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     public void onReady() {
         submit((hub, openStream) -> {
             sender.flush();
+            updatePace();
             hub.onWritable(openStream);
         });
     }
@@ -324,26 +332,69 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
 
     @Override
     public boolean isReady() {
-        return !ended && sender.isReady() && hasMemoryFor(awaitedBytes);
+        return isWritable() && (awaitedBytes == 0 ? dispatcher.throttle().admits(this, 0) : hasMemoryForPrefix());
     }
 
     @Override
-    public boolean hasMemoryFor(long eventBytes) {
-        if (dispatcher.memory().allowsResponse(eventBytes)) {
-            return true;
-        }
-        awaitedBytes = eventBytes;
-        dispatcher.throttle(this);
-        return false;
+    public boolean isWritable() {
+        return !ended && sender.isReady();
     }
 
-    /// Resumes a throttled call if its response fits now, and returns whether it does.
-    boolean tryResume() {
-        boolean fits = dispatcher.memory().allowsResponse(awaitedBytes);
-        if (fits) {
-            onReady();
+    @Override
+    public boolean hasMemoryFor(long eventBytes, long firstRevisionBytes) {
+        boolean isAdmitted = dispatcher.throttle().admits(this, eventBytes);
+        if (!isAdmitted && WatchThrottle.isLarge(eventBytes)) {
+            awaitedBytes = eventBytes;
+            isDivisible = !WatchThrottle.isLarge(firstRevisionBytes);
+            if (isDivisible) {
+                dispatcher.throttle().awaitPrefix(this);
+            }
         }
-        return fits;
+        return isAdmitted;
+    }
+
+    private boolean hasMemoryForPrefix() {
+        return isDivisible && dispatcher.throttle().admitsPrefix(this);
+    }
+
+    @Override
+    public long maxPrefixBytes() {
+        return awaitedBytes > 0 && isReady() ? UnsentBudget.SMALL_BYTES : 0;
+    }
+
+    @Override
+    public long awaitedBytes() {
+        return awaitedBytes;
+    }
+
+    @Override
+    public boolean isBehind() {
+        return stream != null && stream.isBehind();
+    }
+
+    @Override
+    public void onTurn() {
+        awaitedBytes = 0;
+        dispatcher.throttle().stopAwaitingPrefix(this);
+        onReady();
+    }
+
+    @Override
+    public Pace pace() {
+        updatePace();
+        return meter.pace();
+    }
+
+    void updatePace() {
+        long readPosition = readPosition();
+        meter.update(readPosition, dispatcher.nanos());
+        if (stream != null && stream.watcherBytes() > 0 && !stream.isBehind() && readPosition == sender.sentBytes()) {
+            meter.onCaughtUp();
+        }
+    }
+
+    private long readPosition() {
+        return sender.sentBytes() - sender.unreadBytes();
     }
 
     void evictIfStalled() {
@@ -385,9 +436,25 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
             transferring = !endsResponse;
             sender.setTransferring(transferring);
         }
-        awaitedBytes = 0;
-        sender.send(message);
         var response = message.response();
+        boolean isLarge = WatchThrottle.isLarge(response.events().size());
+        boolean isPrefix = awaitedBytes > 0 && !response.events().isEmpty();
+        if (awaitedBytes > 0) {
+            awaitedBytes = 0;
+            dispatcher.throttle().remove(this);
+            onReady(); // the response that waited may be of another watcher
+        }
+        if (isPrefix) {
+            sender.sendCounted(message);
+        } else {
+            sender.send(message);
+        }
+        if (isLarge) {
+            dispatcher.throttle().onLargeResponseSent(this);
+        }
+        if (isLarge || isPrefix) {
+            meter.onSent(readPosition(), sender.sentBytes(), dispatcher.nanos());
+        }
         if (!response.events().isEmpty()) {
             interceptor.eventsSent(client, response.events());
         }

@@ -2,7 +2,6 @@ package dev.cetera.rpc.watch;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.heap.HeapPlan;
-import dev.cetera.heap.HeapPlan.Budget;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Changes;
 import dev.cetera.rpc.Redirection;
@@ -48,14 +47,16 @@ public final class WatchDispatcher {
     ///
     /// @param historyExecutor runs reads of history pages, at most [#MAX_CONCURRENT_PAGES] at a time, on any thread
     /// @param wake called by a producer after it has submitted work; must not block
-    public record Environment(TimeSource time, Executor historyExecutor, Runnable wake) {}
+    public record Environment(TimeSource time, Executor historyExecutor, Runnable wake, HeapPlan heapPlan) {
+        public Environment(TimeSource time, Executor historyExecutor, Runnable wake) {
+            this(time, historyExecutor, wake, HeapPlan.CURRENT);
+        }
+    }
 
     /// The maximum number of history pages read concurrently. These reads have lower priority than writes.
     static final int MAX_CONCURRENT_PAGES = 2;
 
-    /// The unsent bytes of all clients above which history is read in small pages.
-    private static final long SMALL_PAGE_THRESHOLD_BYTES = HeapPlan.CURRENT.bytes(Budget.UNREAD_EVENTS) / 2;
-
+    /// The size of history pages while streams take turns, or their unsent bytes exceed half of the budget.
     private static final long SMALL_PAGE_BYTES = 64 << 10;
 
     /// The minimum budget for previous values, which is enough for almost all revisions.
@@ -104,8 +105,8 @@ public final class WatchDispatcher {
     private final Set<WatchCall> calls = new LinkedHashSet<>();
     /// The calls that were given messages in this turn.
     private final List<WatchCall> callsToFlush = new ArrayList<>();
-    /// Calls that were sent nothing because unread events filled their budget.
-    private final Set<WatchCall> throttledCalls = new LinkedHashSet<>();
+
+    private final WatchThrottle throttle;
 
     /// Calls that their clients have half-closed, and that have no watcher. The oldest is first.
     private final SequencedSet<WatchCall> abandonedCalls = new LinkedHashSet<>();
@@ -137,7 +138,8 @@ public final class WatchDispatcher {
         this.time = environment.time();
         this.historyReaders = environment.historyExecutor();
         this.wake = environment.wake();
-        this.memory = new WatchMemory(HeapPlan.CURRENT, counters, time);
+        this.memory = new WatchMemory(environment.heapPlan(), counters, time);
+        this.throttle = new WatchThrottle(memory);
         this.hub = new WatchHub(ring, store, limits, counters);
         this.headers = new WatchHeaders(context);
         this.nextTickNanos = time.nanos();
@@ -234,7 +236,7 @@ public final class WatchDispatcher {
 
     void unregister(WatchCall call) {
         calls.remove(call);
-        throttledCalls.remove(call);
+        throttle.remove(call);
         abandonedCalls.remove(call);
     }
 
@@ -242,9 +244,12 @@ public final class WatchDispatcher {
         abandonedCalls.add(call);
     }
 
-    /// Notifies the call that it is ready once its response fits the budget of unread events.
-    void throttle(WatchCall call) {
-        throttledCalls.add(call);
+    WatchThrottle throttle() {
+        return throttle;
+    }
+
+    long nanos() {
+        return time.nanos();
     }
 
     /// Flushes the call at the end of this turn.
@@ -278,17 +283,16 @@ public final class WatchDispatcher {
             hub.tick(now);
             checkLeader(now);
             redirectIfUnavailable(now);
-            didWork |= throttledCalls.removeIf(WatchCall::tryResume);
-            waiterCount = throttledCalls.size();
-            if (!throttledCalls.isEmpty()) {
+            didWork |= throttle.resumeSmall();
+            waiterCount = throttle.waiterCount();
+            if (waiterCount > 0) {
+                calls.forEach(WatchCall::updatePace);
                 List.copyOf(calls).forEach(WatchCall::evictIfStalled);
             }
         }
-        if (!throttledCalls.isEmpty() && !memory.isFull()) {
-            didWork |= throttledCalls.removeIf(WatchCall::tryResume);
-        }
         callsToFlush.forEach(WatchCall::flush);
         callsToFlush.clear();
+        didWork |= throttle.resume(now);
         while (abandonedCalls.size() > MAX_ABANDONED_CALLS) {
             abandonedCalls.removeFirst().end(hub, ABANDONED);
         }
@@ -337,8 +341,8 @@ public final class WatchDispatcher {
     }
 
     private @Nullable StoreRead nextPage() {
-        long bytes = inFlightBytes.get() < SMALL_PAGE_THRESHOLD_BYTES ? Long.MAX_VALUE : SMALL_PAGE_BYTES;
-        return hub.nextCatchUp(bytes, prevKvBudget());
+        boolean isMemoryShort = inFlightBytes.get() >= memory.eventLimitBytes() / 2 || throttle.isTakingTurns();
+        return hub.nextCatchUp(isMemoryShort ? SMALL_PAGE_BYTES : Long.MAX_VALUE, prevKvBudget());
     }
 
     private boolean startPageReads() {

@@ -7,7 +7,6 @@ import dev.cetera.heap.HeapShare;
 import dev.cetera.heap.HeapSize;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.memory.RefusalLog;
-import dev.cetera.memory.UnsentBudget;
 import dev.cetera.rpc.DirectConnection.Frames;
 import dev.cetera.watch.Events;
 import dev.cetera.watch.WatchCounters;
@@ -26,6 +25,10 @@ public final class WatchMemory {
     private final RefusalLog watcherRefusals;
     private final RefusalLog eventRefusals;
     private final AtomicLong eventBytes = new AtomicLong();
+
+    /// The part of `eventBytes` that no streams share, which is mostly in small responses.
+    private final AtomicLong smallBytes = new AtomicLong();
+
     private final SharedArrays sharedArrays = new SharedArrays();
 
     /// The number of unsent responses that contain each large array, by identity. Streams share these arrays, so each
@@ -63,7 +66,7 @@ public final class WatchMemory {
     ///
     /// @return equal messages that share their large arrays with other streams; [#onSent] must follow for these
     Frames onSending(Frames frames) {
-        eventBytes.addAndGet(frames.bytes().length);
+        addSmallBytes(frames.bytes().length);
         if (frames.leadingArrays().isEmpty()) {
             return frames;
         }
@@ -74,13 +77,18 @@ public final class WatchMemory {
     }
 
     void onSent(Frames frames) {
-        eventBytes.addAndGet(-frames.bytes().length);
+        addSmallBytes(-frames.bytes().length);
         for (var array : frames.leadingArrays()) {
             release(array, HeapSize.ofArray(array.length));
             if (array.length >= Events.SHARED_BYTES) {
                 sharedArrays.release(array);
             }
         }
+    }
+
+    void addSmallBytes(long deltaBytes) {
+        smallBytes.addAndGet(deltaBytes);
+        eventBytes.addAndGet(deltaBytes);
     }
 
     /// Counts an object that streams may share, until each has released it.
@@ -99,16 +107,32 @@ public final class WatchMemory {
     /// Returns whether unread events exceed their budget, so that large responses must wait. Their watchers then fall
     /// behind and catch up later.
     boolean isFull() {
-        return !allowsResponse(Long.MAX_VALUE);
+        return !hasCapacityFor(0);
     }
 
-    /// Returns whether a response may be sent. Small ones may exceed the budget by up to a fifth, so that they do
-    /// not wait for the slow readers of larger ones. [Budget#EVENTS] covers that. All others have one limit, and so
-    /// take turns: slow readers would keep the usage between two limits.
-    boolean allowsResponse(long bytes) {
-        int percent = bytes <= UnsentBudget.SMALL_BYTES ? 120 : 100;
-        long scaledBytes = eventBytes.get() * 100 / percent;
-        return scaledBytes <= eventLimitBytes && eventShare.allows(scaledBytes);
+    boolean hasCapacityFor(long bytes) {
+        return isWithinBudget(eventBytes.get() + bytes);
+    }
+
+    /// Returns whether a small response may be sent. These may exceed the budget by a fifth, so that they do not wait
+    /// for the slow readers of large ones, the last of which may itself exceed it by more.
+    boolean allowsSmallResponse() {
+        return isWithinBudget(eventBytes.get() * 5 / 6) || hasSmallCapacity(20);
+    }
+
+    /// Returns whether a small prefix of a large response may be sent. Prefixes leave half of that fifth, so that
+    /// the slow readers of backlogs delay no single event.
+    boolean allowsPrefix() {
+        return hasSmallCapacity(10);
+    }
+
+    /// Returns whether small responses use at most a percentage of the budget, and all at most twice its size.
+    private boolean hasSmallCapacity(int percent) {
+        return isWithinBudget(smallBytes.get() * 100 / percent) && eventBytes.get() <= 2 * eventLimitBytes;
+    }
+
+    private boolean isWithinBudget(long bytes) {
+        return bytes <= eventLimitBytes && eventShare.allows(bytes);
     }
 
     /// Returns the current limit on unread events together with those that are being prepared.

@@ -37,7 +37,16 @@ sealed interface WatchSender {
     /// Sends a message or a part, at the latest with the next [#flush] at which the client is ready.
     void send(WatchMessage message);
 
+    /// Sends a small message that [WatchMemory] must count at once, because only that limits how many follow it.
+    void sendCounted(WatchMessage message);
+
     void flush();
+
+    /// Returns the bytes of all messages so far, with their overhead.
+    long sentBytes();
+
+    /// Returns the part of [#sentBytes] that waits for the client.
+    long unreadBytes();
 
     /// See [dev.cetera.watch.WatchSink#maxEventBytes].
     default long maxEventBytes() {
@@ -109,6 +118,10 @@ sealed interface WatchSender {
         /// The parts so far of a message for such a caller.
         private final List<WatchMessage> pendingParts = new ArrayList<>();
 
+        /// The small messages of the queue that [WatchMemory] counts. The others mostly share their events.
+        private final Queue<WatchMessage> countedMessages = new ArrayDeque<>(0);
+
+        private long sentBytes;
         private long unsentBytes;
 
         /// Whether the first message of the queue has requested the permit.
@@ -158,8 +171,28 @@ sealed interface WatchSender {
             }
         }
 
+        @Override
+        public void sendCounted(WatchMessage message) {
+            if (message.isWhole()) {
+                countedMessages.add(message);
+                memory.addSmallBytes(message.size());
+            }
+            send(message);
+        }
+
+        @Override
+        public long sentBytes() {
+            return sentBytes;
+        }
+
+        @Override
+        public long unreadBytes() {
+            return unsentBytes;
+        }
+
         private void enqueue(WatchMessage message) {
             queue.add(message);
+            sentBytes += MESSAGE_OVERHEAD_BYTES + message.size();
             if (isLarge(message)) {
                 memory.retain(
                         message.response().events(), message.response().events().size());
@@ -179,6 +212,9 @@ sealed interface WatchSender {
             if (isLarge(message)) {
                 memory.release(
                         message.response().events(), message.response().events().size());
+            }
+            if (message.equals(countedMessages.peek())) {
+                memory.addSmallBytes(-countedMessages.remove().size());
             }
             if (usesPermit) {
                 usesPermit = false;
@@ -257,6 +293,8 @@ sealed interface WatchSender {
         /// Times the current batch; null while that is empty.
         private WatchSendMetrics.@Nullable Batch timing;
 
+        private long sentBytes;
+
         private Batched(
                 ServerCall<?, WatchMessage> call,
                 DirectConnection directConnection,
@@ -289,8 +327,9 @@ sealed interface WatchSender {
             } catch (IOException e) {
                 throw new UncheckedIOException("cannot write to an in-memory buffer", e);
             }
-            int addedBytes = batch.size() - sizeBefore;
-            unsentBytes.addAndGet(sizeBefore == 0 ? BATCH_OVERHEAD_BYTES + addedBytes : addedBytes);
+            int addedBytes = batch.size() - sizeBefore + (sizeBefore == 0 ? BATCH_OVERHEAD_BYTES : 0);
+            sentBytes += addedBytes;
+            unsentBytes.addAndGet(addedBytes);
             if (message.isFirst()) {
                 sentCounter.increment();
             }
@@ -305,6 +344,22 @@ sealed interface WatchSender {
             if (batch.size() >= maxUnsentBytes / 2 || !message.isWhole()) {
                 flush();
             }
+        }
+
+        @Override
+        public void sendCounted(WatchMessage message) {
+            send(message);
+            flush();
+        }
+
+        @Override
+        public long sentBytes() {
+            return sentBytes;
+        }
+
+        @Override
+        public long unreadBytes() {
+            return unsentBytes.get();
         }
 
         @Override

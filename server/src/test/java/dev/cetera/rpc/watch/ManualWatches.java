@@ -1,5 +1,8 @@
 package dev.cetera.rpc.watch;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.heap.HeapPlan;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Changes;
 import dev.cetera.mvcc.Event;
@@ -18,17 +21,17 @@ import io.grpc.ServerServiceDefinition;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The watch service without threads, on a history of puts. Like the backend, the history returns a new copy of a value
 /// for each read. Confined to the test's thread.
 public final class ManualWatches implements HistorySource {
-    /// The put of revision r is at index r - 2.
-    private final List<KeyValue> puts = new ArrayList<>();
+    /// Revision r is at index r - 2. It changes one key.
+    private final List<Changes> revisions = new ArrayList<>();
 
     private final WatchDispatcher dispatcher;
-    private final long unavailableBytes;
 
     /// @param eventBytes the unread events that fill their budget
     public ManualWatches(Node node, TimeSource time, long eventBytes) {
@@ -38,9 +41,8 @@ public final class ManualWatches implements HistorySource {
                 WatchContext.of(node),
                 WatchLimits.DEFAULTS,
                 1_000_000_000,
-                new WatchDispatcher.Environment(time, Runnable::run, () -> {}));
-        unavailableBytes = dispatcher.memory().eventLimitBytes() - eventBytes;
-        dispatcher.memory().retain(this, unavailableBytes);
+                new WatchDispatcher.Environment(time, Runnable::run, () -> {}, new HeapPlan(8 * eventBytes)));
+        assertThat(dispatcher.memory().eventLimitBytes()).isEqualTo(eventBytes);
     }
 
     public ServerServiceDefinition service(RpcLimits limits) {
@@ -57,26 +59,31 @@ public final class ManualWatches implements HistorySource {
     }
 
     public long eventBytes() {
-        return dispatcher.memory().eventBytes() - unavailableBytes;
+        return dispatcher.memory().eventBytes();
     }
 
     public void put(String key, int valueBytes) {
-        dispatcher.publish(changesOf(append(key, valueBytes)));
+        putInOneRevision(key, 1, valueBytes);
+    }
+
+    public void putInOneRevision(String key, int count, int valueBytes) {
+        dispatcher.publish(append(key, count, valueBytes));
     }
 
     /// Adds a put that watchers must read from the history.
     public void putInThePast(String key, int valueBytes) {
-        dispatcher.restart(append(key, valueBytes).modRevision());
+        dispatcher.restart(append(key, 1, valueBytes).revision());
     }
 
-    private KeyValue append(String key, int valueBytes) {
-        long revision = puts.size() + 2L;
-        puts.add(KeyValue.put(WatchTestHistory.bytes(key), revision, revision, 1, new byte[valueBytes], 0));
-        return puts.getLast();
+    public long revision() {
+        return revisions.size() + 1L;
     }
 
-    private static Changes changesOf(KeyValue kv) {
-        return new Changes(kv.modRevision(), List.of(new Event(Event.Type.PUT, kv)));
+    private Changes append(String key, int count, int valueBytes) {
+        long revision = revision() + 1;
+        var kv = KeyValue.put(WatchTestHistory.bytes(key), revision, revision, 1, new byte[valueBytes], 0);
+        revisions.add(new Changes(revision, Collections.nCopies(count, new Event(Event.Type.PUT, kv))));
+        return revisions.getLast();
     }
 
     @Override
@@ -86,8 +93,19 @@ public final class ManualWatches implements HistorySource {
 
     @Override
     public Outcome<History> history(long fromRevision, History.Limits limits) {
-        var copy = KeyValue.of(puts.get((int) fromRevision - 2).encoded().clone());
-        return new Outcome.Success<>(new History(List.of(changesOf(copy)), fromRevision + 1, puts.size() + 1L));
+        var copies = new ArrayList<Changes>();
+        long next = fromRevision;
+        for (long bytes = 0;
+                next <= revision() && copies.size() < limits.maxRevisions() && bytes < limits.maxBytes(); ) {
+            var events = new ArrayList<Event>();
+            for (var event : revisions.get((int) next - 2).events()) {
+                events.add(
+                        new Event(event.type(), KeyValue.of(event.kv().encoded().clone())));
+                bytes += event.kv().encoded().length;
+            }
+            copies.add(new Changes(next++, events));
+        }
+        return new Outcome.Success<>(new History(copies, next, revision()));
     }
 
     @Override
@@ -97,11 +115,12 @@ public final class ManualWatches implements HistorySource {
 
     @Override
     public long firstChange(KeyRange range, long fromRevision, int maxKeys) {
-        return puts.stream()
+        return revisions.stream()
+                .map(changes -> changes.events().getFirst().kv())
                 .filter(kv -> kv.modRevision() >= fromRevision && range.contains(kv.key()))
                 .mapToLong(KeyValue::modRevision)
                 .findFirst()
-                .orElse(puts.size() + 2L);
+                .orElse(revision() + 1);
     }
 
     @Override

@@ -1,0 +1,220 @@
+package dev.cetera.rpc.watch;
+
+import dev.cetera.heap.HeapSize;
+import dev.cetera.rpc.watch.ReadingMeter.Pace;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.SequencedSet;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Gives watch streams turns to send large responses while [WatchMemory] is short. A stream that has freed memory
+/// cannot take it again ahead of those that wait.
+///
+/// Prompt streams go first, because they soon return what they take. After [#TURN_NANOS] of that, the others go first
+/// for as long, so that none starves. New and slow streams alternate. So do the oldest and the newest of the
+/// new ones, so that a burst of them does not delay one that follows it.
+///
+/// A turn reserves the size of the response. A stream that is not slow keeps it while it is behind. Otherwise a slow
+/// one would take the memory after each of its responses.
+///
+/// Confined to the dispatcher's thread.
+final class TurnQueue {
+    private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /// A stream that sends large responses.
+    interface Stream {
+        Pace pace();
+
+        /// Returns the size of the response that did not fit.
+        long awaitedBytes();
+
+        /// Returns whether the stream has watchers to catch up.
+        boolean isBehind();
+
+        /// Returns whether the transport accepts a response.
+        boolean isWritable();
+
+        /// Called when the stream gets a turn.
+        void onTurn();
+    }
+
+    private static final class Turn {
+        final long reservedBytes;
+        final long startNanos;
+        boolean hasSent;
+
+        Turn(long reservedBytes, long startNanos) {
+            this.reservedBytes = reservedBytes;
+            this.startNanos = startNanos;
+        }
+    }
+
+    private final WatchMemory memory;
+    private final SequencedSet<Stream> promptStreams = new LinkedHashSet<>();
+    private final SequencedSet<Stream> newStreams = new LinkedHashSet<>();
+    private final SequencedSet<Stream> slowStreams = new LinkedHashSet<>();
+    private final Map<Stream, Turn> turns = new LinkedHashMap<>();
+
+    /// The sum of the reservations of all turns.
+    private long reservedBytes;
+
+    /// The same for the turns that have not sent yet.
+    private long promisedBytes;
+
+    private boolean promptGoFirst = true;
+
+    /// The first turn of those that go first, since the others last had one.
+    private @Nullable Turn firstTurn;
+
+    private boolean slowIsNext;
+    private boolean newestIsNext;
+
+    TurnQueue(WatchMemory memory) {
+        this.memory = memory;
+    }
+
+    /// Returns whether a stream may send a large response now. If not, it waits for [Stream#onTurn].
+    boolean admits(Stream stream, long bytes) {
+        var turn = turns.get(stream);
+        if (turn != null ? fitsTurn(turn, bytes) : !hasWaiters() && fits(bytes)) {
+            return true;
+        }
+        if (turn != null) {
+            remove(stream);
+            if (!turn.hasSent) {
+                queueOf(stream.pace()).addFirst(stream);
+                return false;
+            }
+        }
+        if (!promptStreams.contains(stream) && !newStreams.contains(stream) && !slowStreams.contains(stream)) {
+            queueOf(stream.pace()).add(stream);
+        }
+        return false;
+    }
+
+    /// Records that a stream has sent a large response.
+    void onSent(Stream stream) {
+        var turn = turns.get(stream);
+        if (turn != null && !turn.hasSent) {
+            turn.hasSent = true;
+            promisedBytes -= turn.reservedBytes;
+        }
+    }
+
+    /// Ends a stream's wait or its turn.
+    void remove(Stream stream) {
+        promptStreams.remove(stream);
+        newStreams.remove(stream);
+        slowStreams.remove(stream);
+        var turn = turns.remove(stream);
+        if (turn != null) {
+            release(turn);
+        }
+    }
+
+    private void release(Turn turn) {
+        reservedBytes -= turn.reservedBytes;
+        promisedBytes -= turn.hasSent ? 0 : turn.reservedBytes;
+    }
+
+    /// Returns the number of streams that wait.
+    int size() {
+        return promptStreams.size() + newStreams.size() + slowStreams.size();
+    }
+
+    boolean hasWaiters() {
+        return size() > 0;
+    }
+
+    /// Ends the turns that are over, and starts those that fit. All responses must have been flushed, so that
+    /// [WatchMemory] counts them.
+    ///
+    /// @return whether a turn has started
+    boolean serve(long nowNanos) {
+        for (var entries = turns.entrySet().iterator(); entries.hasNext(); ) {
+            var entry = entries.next();
+            if (!continues(entry.getKey(), entry.getValue(), nowNanos)) {
+                release(entry.getValue());
+                entries.remove();
+            }
+        }
+        if (firstTurn != null && nowNanos - firstTurn.startNanos >= TURN_NANOS) {
+            promptGoFirst = !promptGoFirst;
+            firstTurn = null;
+        }
+        boolean startedAny = false;
+        while (hasWaiters() && !memory.isFull()) {
+            var pace = nextPace();
+            var queue = queueOf(pace);
+            var stream = pace == Pace.UNKNOWN && newestIsNext ? queue.getLast() : queue.getFirst();
+            if (stream.pace() != pace) {
+                queue.remove(stream);
+                queueOf(stream.pace()).add(stream);
+            } else if (fits(stream.awaitedBytes())) {
+                queue.remove(stream);
+                start(stream, pace, nowNanos);
+                startedAny = true;
+            } else {
+                break;
+            }
+        }
+        return startedAny;
+    }
+
+    private boolean continues(Stream stream, Turn turn, long nowNanos) {
+        if (!stream.isBehind()) {
+            return false;
+        }
+        return turn.hasSent
+                ? promptStreams.isEmpty() && nowNanos - turn.startNanos < TURN_NANOS && stream.pace() != Pace.SLOW
+                : stream.isWritable();
+    }
+
+    /// A response may exceed the budget, but not at the cost of a stream that has a turn.
+    private boolean fits(long bytes) {
+        return memory.hasCapacityFor(turns.isEmpty() ? 0 : reservedBytes + HeapSize.ofArray(bytes));
+    }
+
+    /// The response that a turn was given for always fits, or the same streams could overtake it each time.
+    private boolean fitsTurn(Turn turn, long bytes) {
+        if (turn.hasSent) {
+            return memory.hasCapacityFor(promisedBytes);
+        }
+        return bytes <= turn.reservedBytes || memory.hasCapacityFor(promisedBytes - turn.reservedBytes);
+    }
+
+    private SequencedSet<Stream> queueOf(Pace pace) {
+        return switch (pace) {
+            case PROMPT -> promptStreams;
+            case UNKNOWN -> newStreams;
+            case SLOW -> slowStreams;
+        };
+    }
+
+    private Pace nextPace() {
+        var others = newStreams.isEmpty() || (slowIsNext && !slowStreams.isEmpty()) ? Pace.SLOW : Pace.UNKNOWN;
+        return queueOf(others).isEmpty() || (promptGoFirst && !promptStreams.isEmpty()) ? Pace.PROMPT : others;
+    }
+
+    private void start(Stream stream, Pace pace, long nowNanos) {
+        var turn = new Turn(HeapSize.ofArray(stream.awaitedBytes()), nowNanos);
+        turns.put(stream, turn);
+        reservedBytes += turn.reservedBytes;
+        promisedBytes += turn.reservedBytes;
+        boolean isPrompt = pace == Pace.PROMPT;
+        if (isPrompt != promptGoFirst) {
+            promptGoFirst = true;
+            firstTurn = null;
+        }
+        if (isPrompt == promptGoFirst && firstTurn == null) {
+            firstTurn = turn;
+        }
+        if (!isPrompt) {
+            slowIsNext = pace == Pace.UNKNOWN;
+            newestIsNext ^= pace == Pace.UNKNOWN;
+        }
+        stream.onTurn();
+    }
+}

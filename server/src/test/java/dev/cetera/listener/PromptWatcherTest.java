@@ -1,0 +1,247 @@
+package dev.cetera.listener;
+
+import static dev.cetera.listener.ModelConnection.Library.GRPC_GO;
+import static dev.cetera.listener.ModelConnection.Library.NETTY;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cetera.api.etcdserverpb.WatchResponse;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// Fast and slow watchers at an [EmbeddedFrontEnd] whose budget of unread events is full. All times are virtual.
+final class PromptWatcherTest {
+    private static final int SMALL = 200;
+    private static final int LARGE = 1_400_000;
+
+    /// What a slow watcher needs for one response, at most.
+    private static final long TURN_MILLIS = 2_600;
+
+    private static final long NO_WAIT_MILLIS = 200;
+
+    /// Watchers that need over twice the budget at once, and each several turns.
+    private enum SlowWatchers {
+        OF_2_KB(120, 2_000, 100, 40_000),
+        OF_20_KB(120, 20_000, 16, 40_000),
+        OF_250_KB(48, 250_000, 4, 100_000),
+        OF_1400_KB(12, LARGE, 3, 560_000);
+
+        final int count;
+        final int valueBytes;
+        final int valueCount;
+        final int bytesPerSecond;
+
+        SlowWatchers(int count, int valueBytes, int valueCount, int bytesPerSecond) {
+            this.count = count;
+            this.valueBytes = valueBytes;
+            this.valueCount = valueCount;
+            this.bytesPerSecond = bytesPerSecond;
+        }
+    }
+
+    private enum Writes {
+        SINGLE_PUTS,
+        TRANSACTION,
+        /// The watcher is open, and falls behind.
+        BURST,
+        /// The watcher opens a new stream.
+        BACKLOG
+    }
+
+    /// The watcher of one key. It must receive each put once, in order, and no revision in two responses.
+    private final class Watcher {
+        private final String key;
+        private final List<Long> expected = new ArrayList<>();
+        private final List<Long> received = new ArrayList<>();
+
+        Watcher(String key) {
+            this.key = key;
+        }
+
+        ModelCall open(ModelConnection connection) {
+            return connection.watch(key).onMessage(this::receive);
+        }
+
+        private void receive(byte[] message) {
+            try {
+                var response = WatchResponse.parseFrom(message);
+                long previous = received.isEmpty() ? 0 : received.getLast();
+                for (var event : response.getEventsList()) {
+                    assertThat(event.getKv().getModRevision())
+                            .isBetween(previous + 1, response.getHeader().getRevision());
+                    received.add(event.getKv().getModRevision());
+                }
+            } catch (InvalidProtocolBufferException e) {
+                throw new AssertionError(e);
+            }
+        }
+
+        void put(int count, int valueBytes) {
+            member.watches.putInOneRevision(key, count, valueBytes);
+            expected.addAll(Collections.nCopies(count, member.watches.revision()));
+        }
+
+        void putInThePast(int revisions, int valueBytes) {
+            for (int i = 0; i < revisions; i++) {
+                member.watches.putInThePast(key, valueBytes);
+                expected.add(member.watches.revision());
+            }
+        }
+
+        boolean hasAll() {
+            return received.size() >= expected.size();
+        }
+
+        /// Returns the milliseconds until all puts have arrived.
+        long awaitAll() {
+            long start = member.nanos();
+            member.runUntil(120, this::hasAll);
+            assertThat(received).isEqualTo(expected);
+            return NANOSECONDS.toMillis(member.nanos() - start);
+        }
+    }
+
+    private final List<Watcher> slowWatchers = new ArrayList<>();
+    private final Watcher fast = new Watcher("fast");
+    private EmbeddedFrontEnd member;
+
+    @BeforeEach
+    void start() throws Exception {
+        member = new EmbeddedFrontEnd(32 << 20);
+    }
+
+    @AfterEach
+    void stop() {
+        member.close();
+    }
+
+    private void startSlowWatchers(SlowWatchers kind) throws Exception {
+        for (int i = 0; i < kind.count; i++) {
+            var watcher = new Watcher("slow/" + i);
+            watcher.putInThePast(kind.valueCount, kind.valueBytes);
+            slowWatchers.add(watcher);
+        }
+        for (var watcher : slowWatchers) {
+            watcher.open(member.connect(NETTY).withLink(kind.bytesPerSecond));
+        }
+        member.runFor(1);
+    }
+
+    static Stream<Arguments> grid() {
+        return Stream.of(SlowWatchers.OF_20_KB, SlowWatchers.OF_250_KB, SlowWatchers.OF_1400_KB)
+                .flatMap(slow -> Stream.of(SMALL, LARGE)
+                        .flatMap(bytes -> Stream.of(Writes.values()).map(writes -> Arguments.of(slow, bytes, writes))));
+    }
+
+    @ParameterizedTest
+    @MethodSource("grid")
+    void fastWatcherDoesNotWaitForSlowOnesToFinish(SlowWatchers slow, int valueBytes, Writes writes) throws Exception {
+        int revisions = valueBytes == SMALL ? 2_000 : 4;
+        if (writes == Writes.BACKLOG) {
+            fast.putInThePast(revisions, valueBytes);
+        } else {
+            fast.open(member.connect(GRPC_GO));
+            member.tick();
+        }
+        startSlowWatchers(slow);
+
+        // A revision of over 16 KiB needs the memory of a slow watcher's response.
+        long maxMillis = valueBytes == SMALL && writes != Writes.TRANSACTION ? NO_WAIT_MILLIS : TURN_MILLIS;
+        switch (writes) {
+            case SINGLE_PUTS -> {
+                fast.put(1, valueBytes);
+                assertThat(fast.awaitAll()).isLessThanOrEqualTo(maxMillis);
+                member.runFor(1);
+                fast.put(1, valueBytes);
+            }
+            case TRANSACTION -> fast.put(128, Math.min(valueBytes, LARGE / 128));
+            case BURST -> {
+                for (int i = 0; i < revisions; i++) {
+                    fast.put(1, valueBytes);
+                }
+            }
+            case BACKLOG -> {
+                if (valueBytes == LARGE) {
+                    maxMillis = 3 * TURN_MILLIS; // after the oldest new stream and a slow one
+                }
+                fast.open(member.connect(GRPC_GO));
+            }
+        }
+        assertThat(fast.awaitAll()).isLessThanOrEqualTo(maxMillis);
+        assertThat(slowWatchers).noneMatch(Watcher::hasAll);
+        member.assertEveryByteIsReturned();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void slowWatchersFinishBesideAFastOne(SlowWatchers slow) throws Exception {
+        fast.open(member.connect(GRPC_GO));
+        startSlowWatchers(slow);
+        for (int i = 0; i < 600 && !slowWatchers.stream().allMatch(Watcher::hasAll); i++) {
+            fast.put(1, 20_000);
+            member.tick();
+            member.tick();
+        }
+        assertThat(slowWatchers).allMatch(watcher -> watcher.received.equals(watcher.expected));
+        fast.awaitAll();
+    }
+
+    /// Their backlogs are cut too, and so compete for the memory of small responses.
+    @Test
+    void slowWatchersOfSmallValuesDelayNeitherSmallNorLargeEvents() throws Exception {
+        fast.open(member.connect(GRPC_GO));
+        member.tick();
+        startSlowWatchers(SlowWatchers.OF_2_KB);
+        for (int i = 0; i < 20; i++) {
+            fast.put(1, SMALL);
+            assertThat(fast.awaitAll()).isLessThanOrEqualTo(EmbeddedFrontEnd.TICK_MILLIS);
+        }
+        fast.put(1, LARGE);
+        assertThat(fast.awaitAll()).isLessThanOrEqualTo(TURN_MILLIS);
+        assertThat(slowWatchers).anyMatch(watcher -> !watcher.hasAll());
+    }
+
+    /// The last large response that is admitted exceeds the budget by more than a fifth.
+    @Test
+    void largeResponsesLeaveTheMemoryOfSmallOnes() throws Exception {
+        fast.open(member.connect(GRPC_GO));
+        for (int valueBytes : List.of(2_900_000, 2_800_000)) {
+            var watcher = new Watcher("slow/" + valueBytes);
+            watcher.putInThePast(1, valueBytes);
+            watcher.open(member.connect(NETTY).withLink(100_000));
+        }
+        member.runFor(1);
+        assertThat(member.watches.eventBytes()).isGreaterThan(EmbeddedFrontEnd.EVENT_BYTES * 5 / 4);
+        fast.put(1, SMALL);
+        assertThat(fast.awaitAll()).isLessThanOrEqualTo(NO_WAIT_MILLIS);
+    }
+
+    @Test
+    void slowWatchersFinishBesideFastOnesThatNeverCatchUp() throws Exception {
+        var fastCalls = new ArrayList<ModelCall>();
+        for (int i = 0; i < 8; i++) {
+            fastCalls.add(member.connect(NETTY).withLink(2_000_000).watch("fast/" + i));
+        }
+        member.tick();
+        for (int i = 0; i < 8 * 30; i++) {
+            member.watches.put("fast/" + i % 8, 1_000_000);
+        }
+        member.runFor(1);
+        var slow = new Watcher("slow");
+        slow.putInThePast(2, 100_000);
+        slow.open(member.connect(NETTY).withLink(100_000));
+
+        assertThat(slow.awaitAll()).isLessThanOrEqualTo(8_000);
+        assertThat(fastCalls).allMatch(call -> call.messageCount() < 30);
+    }
+}
