@@ -8,15 +8,20 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpVersion;
+import java.util.ArrayDeque;
+import java.util.Queue;
 
 /// Closes an HTTP/1.1 connection gracefully after its last response, so that a pending response is not lost and the
-/// client sends no further requests. Sits directly after the codec. Confined to the event loop.
+/// client sends no further requests. A response to HTTP/1.0 gets that version, and states whether the connection stays
+/// open. Sits directly after the codec. Confined to the event loop.
 public final class GracefulCloseHandler extends ChannelDuplexHandler {
     private static final Object CLOSE_WHEN_IDLE = new Object();
     private static final Object CLOSE_AFTER_RESPONSE = new Object();
 
-    private int inFlight;
-    private boolean isHttp10;
+    /// The version of the response to each request in flight, oldest first.
+    private final Queue<HttpVersion> inFlight = new ArrayDeque<>(1);
+
     private boolean closing;
     private boolean closesAfterResponse;
 
@@ -42,10 +47,10 @@ public final class GracefulCloseHandler extends ChannelDuplexHandler {
             return;
         }
         closing = true;
-        if (inFlight == 0) {
+        if (inFlight.isEmpty()) {
             // Close after the pending writes are flushed, unless another request has arrived in the meantime.
             ctx.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(_ -> {
-                if (inFlight == 0) {
+                if (inFlight.isEmpty()) {
                     var _ = ctx.close();
                 }
             });
@@ -55,8 +60,10 @@ public final class GracefulCloseHandler extends ChannelDuplexHandler {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (message instanceof HttpRequest request) {
-            inFlight++;
-            isHttp10 = !request.protocolVersion().isKeepAliveDefault();
+            // Go responds to a malformed request with HTTP/1.1.
+            boolean isHttp10 = request.decoderResult().isSuccess()
+                    && !request.protocolVersion().isKeepAliveDefault();
+            inFlight.add(isHttp10 ? HttpVersion.HTTP_1_0 : HttpVersion.HTTP_1_1);
         }
         ctx.fireChannelRead(message);
     }
@@ -66,17 +73,19 @@ public final class GracefulCloseHandler extends ChannelDuplexHandler {
         closing |= closesAfterResponse
                 && message instanceof HttpResponse response
                 && response.status().code() >= 200;
-        boolean isLastResponse = closing && inFlight == 1 && !ResponseParts.isInterim(message);
+        boolean isLastResponse = closing && inFlight.size() == 1 && !ResponseParts.isInterim(message);
         if (isLastResponse && message instanceof HttpResponse head) {
             head.headers().set("Connection", "close");
-        } else if (isHttp10
-                && message instanceof HttpResponse head
-                && !head.headers().contains("Connection")) {
-            head.headers().set("Connection", "keep-alive"); // otherwise the client waits for the close
+        }
+        if (message instanceof HttpResponse head && HttpVersion.HTTP_1_0.equals(inFlight.peek())) {
+            head.setProtocolVersion(HttpVersion.HTTP_1_0);
+            if (!head.headers().contains("Connection")) {
+                head.headers().set("Connection", "keep-alive"); // otherwise the client waits for the close
+            }
         }
         boolean endsResponse = ResponseParts.isEnd(message);
-        if (endsResponse && inFlight > 0) {
-            inFlight--;
+        if (endsResponse) {
+            inFlight.poll();
         }
         var writeFuture = ctx.write(message, promise);
         if (isLastResponse && endsResponse) {

@@ -38,9 +38,11 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.group.ChannelGroupFuture;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.util.concurrent.GlobalEventExecutor;
+import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -323,7 +325,7 @@ final class ClientPortTest {
     void aHealthCheckMayEndItsLinesWithLineFeeds() throws Exception {
         for (var request : List.of(
                 "GET /health HTTP/1.0\n\n", "GET /health HTTP/1.0\r\n\n", "HEAD /livez HTTP/1.1\nHost: x\n\n")) {
-            assertThat(sendRaw(ascii(request))).as(request).startsWith("HTTP/1.1 200 ");
+            assertThat(sendRaw(ascii(request))).as(request).matches("(?s)HTTP/1\\.[01] 200 .*");
         }
         assertThat(sendRaw(ascii("GE"), ascii("T /health HTTP/1.0\n"), ascii("\n")))
                 .endsWith("{\"health\":\"true\"}");
@@ -347,7 +349,7 @@ final class ClientPortTest {
         for (var path : List.of("/health", "/livez", "/readyz", "/readyz/data_corruption", "/version")) {
             assertThat(sendRaw(ascii("HEAD " + path + " HTTP/1.0\r\n\r\n")))
                     .as(path)
-                    .startsWith("HTTP/1.1 200 ")
+                    .startsWith("HTTP/1.0 200 ")
                     .endsWith("\r\n\r\n");
         }
     }
@@ -359,7 +361,37 @@ final class ClientPortTest {
         assertThat(sendRaw(ascii(requestHead + "Host: a\r\n\r\n"))).startsWith("HTTP/1.1 200 ");
         assertThat(sendRaw(ascii(requestHead + "Host: a\r\nHost: b\r\n\r\n"))).startsWith("HTTP/1.1 400 ");
         assertThat(sendRaw(ascii(requestHead + "\r\n"))).startsWith("HTTP/1.1 400 ");
-        assertThat(sendRaw(ascii("GET /version HTTP/1.0\r\n\r\n"))).startsWith("HTTP/1.1 200 ");
+        assertThat(sendRaw(ascii("GET /version HTTP/1.0\r\n\r\n"))).startsWith("HTTP/1.0 200 ");
+    }
+
+    @Test
+    void eachResponseHasTheVersionOfItsRequest() throws Exception {
+        var responses = sendRaw(ascii("GET /version HTTP/1.0\r\nConnection: keep-alive\r\n\r\n"
+                + "GET /absent HTTP/1.1\r\nHost: x\r\n\r\n"
+                + "GET /health HTTP/1.0\r\n\r\n"));
+        assertThat(responses)
+                .startsWith("HTTP/1.0 200 ")
+                .containsSubsequence("Connection: keep-alive", "HTTP/1.1 404 ", "HTTP/1.0 200 ", "Connection: close")
+                .containsOnlyOnce("keep-alive");
+    }
+
+    @Test
+    void aWatchOverHttp10IsStreamedWithoutChunks(@TempDir Path dir) throws Exception {
+        var body = "{\"create_request\":{\"key\":\"YQ==\"}}";
+        try (var member = new RunningMember(dir);
+                var socket = member.connect()) {
+            socket.getOutputStream()
+                    .write(ascii(
+                            "POST /v3beta/watch HTTP/1.0\r\nContent-Length: " + body.length() + "\r\n\r\n" + body));
+            var in = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
+            assertThat(in.lines().takeWhile(line -> !line.isEmpty()).toList())
+                    .startsWith("HTTP/1.0 200 OK")
+                    .contains("Connection: close");
+            assertThat(in.readLine()).startsWith("{").contains("\"created\":true");
+            KVGrpc.newBlockingStub(member.channel())
+                    .put(PutRequest.newBuilder().setKey(copyFromUtf8("a")).build());
+            assertThat(in.readLine()).startsWith("{").contains("\"events\"");
+        }
     }
 
     @Test
@@ -373,7 +405,7 @@ final class ClientPortTest {
     @Test
     void requestSplitAcrossWritesIsServed() throws Exception {
         var response = sendRaw(ascii("G"), ascii("ET /version HTTP/1.0\r\n"), ascii("\r\n"));
-        assertThat(response).startsWith("HTTP/1.1 200 OK").contains("etcdserver");
+        assertThat(response).startsWith("HTTP/1.0 200 OK").contains("etcdserver");
     }
 
     @Test
@@ -477,7 +509,7 @@ final class ClientPortTest {
     }
 
     /// An HTTP/2 frame.
-    private static byte[] frame(int type, int flags, int stream, byte[] content) {
+    static byte[] frame(int type, int flags, int stream, byte[] content) {
         return ByteBuffer.allocate(9 + content.length)
                 .putInt(content.length << 8 | type)
                 .put((byte) flags)
@@ -486,7 +518,7 @@ final class ClientPortTest {
                 .array();
     }
 
-    private static byte[] withPreface(byte[]... frames) {
+    static byte[] withPreface(byte[]... frames) {
         var out = new ByteArrayOutputStream();
         out.writeBytes(ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
         out.writeBytes(frame(4, 0, 0, new byte[0]));
@@ -497,7 +529,7 @@ final class ClientPortTest {
     }
 
     /// The headers of a call.
-    private static byte[] callHeaders(String method) {
+    static byte[] callHeaders(String method) {
         var headers = new ByteArrayOutputStream();
         writeHeader(headers, ":method", "POST");
         writeHeader(headers, ":scheme", "http");

@@ -41,7 +41,6 @@ class RawHttpInteropTest {
             ".* -> body: .*\"code\":3.*, etcd: .*\"code\":3.*proto:.*",
             ".*(/metrics|/debug/vars|/range .*TE: trailers).* -> (content-length: N|transfer-encoding: ), etcd: .*",
             ".* /metrics .* -> content-type: (.*), etcd: \\1; escaping=underscores",
-            ".* HTTP/1.0 .* -> status: HTTP/1.1 (.*), etcd: HTTP/1.0 \\1",
             ".* HTTP/1.0 .* -> connection: close, etcd: ",
             "GET /metrics HTTP/1.0 Connection: keep-alive.* -> (connection: keep-alive|reusable: true), etcd: .*");
 
