@@ -285,7 +285,6 @@ public final class HttpPipeline {
             }
             var router = routerSupplier.get();
             if (router == null) {
-                // A connection that the client closes is read even if the port is not serving yet.
                 var _ = ctx.close();
                 return;
             }

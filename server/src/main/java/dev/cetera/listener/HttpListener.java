@@ -95,7 +95,7 @@ public final class HttpListener implements AutoCloseable {
         return new ChannelInboundHandlerAdapter() {
             @Override
             public void handlerAdded(ChannelHandlerContext ctx) {
-                context.readGate().hold(ctx.channel());
+                StartupHold.install(context.readGate(), ctx.channel());
                 var handlers = HttpPipeline.handlers(
                         context.router(), List.of(), context.timeouts().requestMillis());
                 ctx.pipeline().addLast(new FirstByteTimeout(context));

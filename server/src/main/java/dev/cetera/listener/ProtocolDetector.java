@@ -14,6 +14,7 @@ import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
@@ -89,8 +90,15 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         return NEGOTIATION_EVENT.isInstance(event);
     }
 
+    /// Returns whether the first bytes of a connection are those of HTTP/2.
+    static boolean startsWithPreface(ByteBuf input) {
+        return input.isReadable(PREFACE.length)
+                && input.slice(input.readerIndex(), PREFACE.length).equals(Unpooled.wrappedBuffer(PREFACE));
+    }
+
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
+        StartupHold.install(context.readGate(), ctx.channel());
         deadline.startWhenOpen(context.readGate(), ctx);
     }
 
@@ -110,12 +118,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         for (int i = 0; i < prefixLength; i++) {
             if (in.getByte(in.readerIndex() + i) != PREFACE[i]) {
                 markDecided();
-                if (context.readGate().isOpen()) {
-                    switchToHttp(ctx);
-                } else {
-                    context.readGate().hold(ctx.channel());
-                    context.readGate().whenOpen(ctx.channel(), () -> switchToHttp(ctx));
-                }
+                switchToHttp(ctx);
                 return;
             }
         }
@@ -162,9 +165,6 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     }
 
     private void switchToHttp(ChannelHandlerContext ctx) {
-        if (ctx.isRemoved()) {
-            return; // the connection closed while waiting
-        }
         if (protocols == ServedProtocols.GRPC) {
             var _ = ctx.close();
             return;

@@ -74,7 +74,7 @@ final class TlsDetector extends ByteToMessageDecoder {
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-        context.readGate().hold(ctx.channel());
+        StartupHold.install(context.readGate(), ctx.channel());
         deadline.startWhenOpen(context.readGate(), ctx);
     }
 

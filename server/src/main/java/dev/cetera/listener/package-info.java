@@ -5,8 +5,8 @@
 /// [ClientCertVerifier] run first.
 ///
 /// Client and peer ports are bound before the member starts, so an address in use is detected before anything is
-/// written to disk. Connections wait at a [dev.cetera.net.ConnectionGate] until the member can serve them; until then,
-/// HTTP requests from peers follow the [MuxListener.StartupPolicy].
+/// written to disk. [StartupHold] makes client connections wait until the member can serve them; until then, HTTP
+/// requests from peers follow the [MuxListener.StartupPolicy].
 ///
 /// The peer port serves `/version` as soon as it is bound, because a cluster requests that from a joining member. A
 /// member without data rejects other requests at once; otherwise initial members that request `/members` from each

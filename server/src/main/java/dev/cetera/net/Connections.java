@@ -1,11 +1,16 @@
 package dev.cetera.net;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.channel.nio.AbstractNioChannel.NioUnsafe;
+import io.netty.channel.unix.UnixChannel;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.GlobalEventExecutor;
+import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.channels.ReadableByteChannel;
 
 /// Operations on accepted connections that do not depend on their protocol.
 public final class Connections {
@@ -33,6 +38,20 @@ public final class Connections {
         if (firstContext != null) {
             var _ = firstContext.close();
         }
+    }
+
+    /// Reads what a socket has already received, without waiting and without passing it to the pipeline. Netty itself
+    /// would read only at the next poll. Called on the connection's event loop.
+    ///
+    /// @param target a direct buffer
+    /// @return the number of bytes that were appended, or -1 at the end of the input
+    public static int readDelivered(Channel connection, ByteBuf target, int maxBytes) throws IOException {
+        var space = target.ensureWritable(maxBytes).nioBuffer(target.writerIndex(), maxBytes);
+        int count = connection instanceof UnixChannel unix
+                ? unix.fd().read(space, space.position(), space.limit())
+                : ((ReadableByteChannel) ((NioUnsafe) connection.unsafe()).ch()).read(space);
+        target.writerIndex(target.writerIndex() + Math.max(0, count));
+        return count;
     }
 
     /// Returns the remote address as `address:port`, for log messages.

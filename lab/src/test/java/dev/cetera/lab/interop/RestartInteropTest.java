@@ -1,5 +1,6 @@
 package dev.cetera.lab.interop;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static dev.cetera.lab.cluster.Cluster.WAIT_TIMEOUT;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.client.Client;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
@@ -24,14 +26,19 @@ import io.netty.handler.ssl.JdkSslContext;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import javax.net.ssl.SSLSocket;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// What clients see of a member that starts or stops, with etcd as the control.
 @Tag("interop")
@@ -58,7 +65,7 @@ class RestartInteropTest {
                 tls
                         ? Cluster.withTls(ClusterTls.generateEc(directory), directory, 2, flags)
                         : Cluster.of(directory, 2, flags));
-        var socket = scope.closing(connect(cluster, launchWithoutQuorum(cluster, name)));
+        var socket = scope.closing(connect(cluster, launchWithoutQuorum(cluster, name), "h2"));
         var lengthAndType = new FutureTask<>(() -> {
             socket.getOutputStream().write(PREFACE_AND_SETTINGS.getBytes(US_ASCII));
             return socket.getInputStream().readNBytes(4);
@@ -68,6 +75,83 @@ class RestartInteropTest {
         cluster.member(1).launch(program(name));
 
         assertThat(lengthAndType.get()).hasSize(4).endsWith(Http2FrameTypes.SETTINGS);
+    }
+
+    /// etcd runs a few abandoned writes, so it is the control only for the requests that are served.
+    @ParameterizedTest
+    @Tag("release")
+    @CsvSource({"cetera, false", "cetera, true", "etcd-3.5, false", "etcd-3.5, true"})
+    void aStartingMemberRunsOnlyTheLargePutsWhoseClientsWait(String name, boolean tls) throws Exception {
+        var directory = scope.directory();
+        var cluster = scope.closing(
+                tls
+                        ? Cluster.withTls(ClusterTls.generateEc(directory), directory, 2, "--enable-v2")
+                        : Cluster.of(directory, 2, "--enable-v2"));
+        var member = launchWithoutQuorum(cluster, name);
+        for (var request : largePuts("gone")) {
+            try (var socket = connect(cluster, member, "http/1.1")) {
+                socket.setSoTimeout(200);
+                ThrowingCallable put = () -> {
+                    socket.getOutputStream().write(request); // with TLS, the handshake already waits
+                    var _ = socket.getInputStream().read();
+                };
+                assertThatThrownBy(put).isInstanceOf(SocketTimeoutException.class);
+            }
+        }
+        var responses = new ArrayList<FutureTask<String>>();
+        for (var request : largePuts("kept")) {
+            responses.add(exchange(connect(cluster, member, "http/1.1"), request, /* halfClose= */ false));
+        }
+        var health = "GET /health HTTP/1.0\r\n\r\n".getBytes(US_ASCII);
+        var probe = exchange(connect(cluster, member, "http/1.1"), health, /* halfClose= */ true);
+
+        cluster.member(1).launch(program(name));
+
+        for (var response : responses) {
+            assertThat(response.get()).startsWith("HTTP/1.1 20");
+        }
+        assertThat(probe.get()).startsWith("HTTP/1.0 ").contains("\"health\"");
+        if (name.equals("cetera")) {
+            var all = RangeRequest.newBuilder().setKey(copyFromUtf8("a")).setRangeEnd(copyFromUtf8("z"));
+            assertThat(cluster.connection(member)
+                            .kv(WAIT_TIMEOUT)
+                            .range(all.build())
+                            .getKvsList())
+                    .extracting(kv -> kv.getKey().toStringUtf8())
+                    .containsExactly("kept");
+            assertThat(member.get("/v2/keys/gone?quorum=true").statusCode()).isEqualTo(404);
+        }
+    }
+
+    /// Returns a put for the gateway and one for the v2 API. Each exceeds what the member's socket buffers.
+    private static List<byte[]> largePuts(String key) {
+        var value = "A".repeat(200_000);
+        var encodedKey = Base64.getEncoder().encodeToString(key.getBytes(US_ASCII));
+        return List.of(
+                request(
+                        "POST /v3/kv/put",
+                        "application/json",
+                        "{\"key\":\"" + encodedKey + "\",\"value\":\"" + value + "\"}"),
+                request("PUT /v2/keys/" + key, "application/x-www-form-urlencoded", "value=" + value));
+    }
+
+    private static byte[] request(String line, String contentType, String body) {
+        return (line + " HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\nContent-Type: " + contentType
+                        + "\r\nContent-Length: " + body.length() + "\r\n\r\n" + body)
+                .getBytes(US_ASCII);
+    }
+
+    private FutureTask<String> exchange(Socket socket, byte[] request, boolean halfClose) {
+        var _ = scope.closing(socket);
+        var response = new FutureTask<>(() -> {
+            socket.getOutputStream().write(request);
+            if (halfClose) {
+                socket.shutdownOutput();
+            }
+            return new String(socket.getInputStream().readAllBytes(), US_ASCII);
+        });
+        Thread.ofVirtual().start(response);
+        return response;
     }
 
     @ParameterizedTest
@@ -126,7 +210,7 @@ class RestartInteropTest {
         return member;
     }
 
-    private static Socket connect(Cluster cluster, Member member) throws IOException {
+    private static Socket connect(Cluster cluster, Member member, String protocol) throws IOException {
         var tls = cluster.tls();
         if (tls == null) {
             return new Socket(InetAddress.getLoopbackAddress(), member.advertisedClientPort());
@@ -134,7 +218,7 @@ class RestartInteropTest {
         var factory = ((JdkSslContext) tls.forGrpc()).context().getSocketFactory();
         var socket = (SSLSocket) factory.createSocket(InetAddress.getLoopbackAddress(), member.advertisedClientPort());
         var parameters = socket.getSSLParameters();
-        parameters.setApplicationProtocols(new String[] {"h2"});
+        parameters.setApplicationProtocols(new String[] {protocol});
         socket.setSSLParameters(parameters);
         return socket;
     }
