@@ -50,7 +50,7 @@ public final class DistributedQueue {
             if (result.value().isPresent()) {
                 return result.value().get();
             }
-            new KeyWaits(client).awaitPut(keys, result.revision());
+            var unused = new KeyWaits(client).awaitPut(keys, result.revision());
         }
     }
 

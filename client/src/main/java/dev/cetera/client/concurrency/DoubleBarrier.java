@@ -18,6 +18,9 @@ public final class DoubleBarrier {
     private final int count;
     private @Nullable WaiterKey waiter;
 
+    /// The revision of the ready key that admitted this participant. Later keys belong to the next group.
+    private long readyRevision;
+
     /// Creates one participant's handle to the barrier.
     ///
     /// @param count the number of participants required
@@ -37,7 +40,7 @@ public final class DoubleBarrier {
         var noPredecessors = KeyRange.of(waitersPrefix);
         var ownKey = WaiterKey.create(deadline, waitersPrefix, noPredecessors, Value.EMPTY);
         try {
-            awaitAll(deadline, ownKey.createRevision());
+            readyRevision = awaitAll(deadline, ownKey.createRevision());
         } catch (RuntimeException e) {
             ownKey.leaveAsync();
             throw e;
@@ -47,28 +50,37 @@ public final class DoubleBarrier {
 
     /// The participant that completes the count puts the ready key even if it exists, because Go's wait for that
     /// event. A ready key that is older than the own key remains from an earlier group.
-    private void awaitAll(SessionDeadline deadline, long ownRevision) {
+    ///
+    /// @return the revision of the put that admits this participant
+    private long awaitAll(SessionDeadline deadline, long ownRevision) {
         var kv = session.client().kv();
         var entered = participantsUpTo(ownRevision).kvs();
         if (entered.size() >= count) {
-            kv.put(readyKey, Value.EMPTY);
-            return;
+            return kv.put(readyKey, Value.EMPTY).header().revision();
         }
-        var ready = kv.get(readyKey);
-        while (ready.kvs().stream().noneMatch(key -> key.modRevision() > ownRevision)) {
-            new KeyWaits(deadline)
-                    .awaitPut(KeyRange.of(readyKey), ready.header().revision());
-            ready = kv.get(readyKey);
+        // The watch also covers the time before each read, because an earlier group may have deleted the key again.
+        long watchedRevision = ownRevision;
+        while (true) {
+            var ready = kv.get(readyKey);
+            var put = ready.first().filter(key -> key.modRevision() > ownRevision);
+            if (put.isEmpty()) {
+                put = new KeyWaits(deadline).awaitPut(KeyRange.of(readyKey), watchedRevision);
+            }
+            if (put.isPresent() && put.get().modRevision() > ownRevision) {
+                return put.get().modRevision();
+            }
+            watchedRevision = ready.header().revision();
         }
     }
 
-    /// Lists the participants that had entered at a revision, or all for 0, oldest first.
+    /// Lists the participants that had entered at a revision, oldest first.
     private GetResponse participantsUpTo(long revision) {
         var option = GetOption.DEFAULTS.withSort(SortTarget.CREATE_REVISION, SortOrder.ASCENDING);
         return session.client().kv().get(KeyRange.prefix(waitersPrefix), option.withCreateRevisions(0, revision));
     }
 
-    /// Blocks until all participants have left. Returns immediately if the caller has not entered.
+    /// Blocks until all participants have left, except those that arrived after the barrier had opened. Returns
+    /// immediately if the caller has not entered.
     public void leave() {
         var ownKey = waiter;
         if (ownKey == null) {
@@ -85,9 +97,8 @@ public final class DoubleBarrier {
     /// As in Go, the oldest participant leaves last, and deletes the ready key before its own.
     private void awaitDepartures(WaiterKey ownKey) {
         var waits = new KeyWaits(session.client());
-        var present = participantsUpTo(0);
-        long startRevision = present.header().revision();
-        for (; !present.kvs().isEmpty(); present = participantsUpTo(startRevision)) {
+        var present = participantsUpTo(readyRevision);
+        for (; !present.kvs().isEmpty(); present = participantsUpTo(readyRevision)) {
             var keys = present.kvs();
             if (!ownKey.isSameKey(keys.get(0))) {
                 ownKey.leave();

@@ -8,8 +8,10 @@ import dev.cetera.client.Header;
 import dev.cetera.client.KeyRange;
 import dev.cetera.client.KeyValue;
 import dev.cetera.client.Op;
+import dev.cetera.client.WatchEvent;
 import dev.cetera.client.WatchOption;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
@@ -36,20 +38,27 @@ record KeyWaits(Client client, LongFunction<Duration> remaining) {
     void awaitDeletion(KeyValue kv, Header read) {
         Predicate<GetResponse> isGone =
                 response -> response.kvs().stream().noneMatch(now -> now.createRevision() == kv.createRevision());
-        await(KeyRange.of(kv.key()), read.revision(), WatchOption.Events.DELETES, isGone);
+        var unused = await(KeyRange.of(kv.key()), read.revision(), WatchOption.Events.DELETES, isGone);
     }
 
-    void awaitPut(KeyRange keys, long readRevision) {
-        await(keys, readRevision, WatchOption.Events.PUTS, response -> response.count() > 0);
+    /// Returns the first put, unless the wait ends without an event.
+    Optional<KeyValue> awaitPut(KeyRange keys, long readRevision) {
+        return await(keys, readRevision, WatchOption.Events.PUTS, response -> response.count() > 0);
     }
 
     /// Keeps one watch for the whole wait, because creating a watch is slow when there are thousands of waiters.
-    private void await(KeyRange keys, long readRevision, WatchOption.Events kind, Predicate<GetResponse> hasChanged) {
+    private Optional<KeyValue> await(
+            KeyRange keys, long readRevision, WatchOption.Events kind, Predicate<GetResponse> hasChanged) {
         var option = WatchOption.DEFAULTS.withStartRevision(readRevision + 1).withOnly(kind);
         try (var events = client.watch().begin(keys, option.requiringLeader())) {
             var isOver = CompletableFuture.completedFuture(false);
             long lastCheckNanos = System.nanoTime();
-            while (events.poll(remaining.apply(SESSION_CHECK_NANOS)).isEmpty() && !isOver.getNow(false)) {
+            while (true) {
+                var batch = events.poll(remaining.apply(SESSION_CHECK_NANOS));
+                if (batch.isPresent() || isOver.getNow(false)) {
+                    return batch.flatMap(first -> first.events().stream().findFirst())
+                            .map(WatchEvent::kv);
+                }
                 if (System.nanoTime() - lastCheckNanos >= RECHECK_INTERVAL.toNanos()) {
                     lastCheckNanos = System.nanoTime();
                     // A failure is ignored, because the watch outlasts an outage.
@@ -61,7 +70,7 @@ record KeyWaits(Client client, LongFunction<Duration> remaining) {
                 }
             }
         } catch (CompactedException e) {
-            return; // the change may have been in the compacted history
+            return Optional.empty(); // the change may have been in the compacted history
         }
     }
 }

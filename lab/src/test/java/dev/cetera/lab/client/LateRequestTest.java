@@ -152,6 +152,24 @@ class LateRequestTest {
         }
     }
 
+    /// The last participant of an earlier group deletes the key.
+    @Test
+    void doubleBarrierOpensEvenIfItsReadyKeyIsDeletedAtOnce() throws Exception {
+        var member = startMember(Program.etcd("3.7"));
+        var proxy = proxyFor(member);
+        var client = scope.closing(Client.connect(proxy.endpoint()));
+        var direct = scope.closing(Client.connect(member.endpoint()));
+        try (var session = Session.open(client, TIMEOUT)) {
+            var entry = CompletableFuture.runAsync(() -> new DoubleBarrier(session, "d", 2).enter());
+            await("one waits", TIMEOUT, () -> member.get("/metrics").body().contains("mvcc_watcher_total 1"));
+            proxy.stall();
+            direct.kv().put("d/ready", "");
+            direct.kv().delete("d/ready");
+            proxy.resume(TIMEOUT);
+            assertThat(entry).succeedsWithin(TIMEOUT);
+        }
+    }
+
     @Test
     void timedOutWriteHasUnknownOutcomeAndMayApplyLater() throws Exception {
         var member = startMember(Program.underTest());

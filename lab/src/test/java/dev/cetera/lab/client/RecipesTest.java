@@ -32,9 +32,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /// The client's locks, elections, barriers, queues and STM, against one Cetera member.
@@ -331,6 +335,52 @@ class RecipesTest extends SharedMemberFixture {
             new DoubleBarrier(session, "d", 3).enter();
             second.get(30, TimeUnit.SECONDS);
         }
+    }
+
+    @Test
+    void aLatecomerAtADoubleBarrierWaitsForTheNextGroup() throws Exception {
+        var threads = Executors.newVirtualThreadPerTaskExecutor();
+        try (var session = Session.open(client, TTL)) {
+            var workers = new ArrayList<DoubleBarrier>();
+            var entries = new ArrayList<Future<?>>();
+            IntConsumer enterAs = position -> {
+                var worker = new DoubleBarrier(session, "d", 3);
+                workers.add(worker);
+                entries.add(threads.submit(worker::enter));
+                awaitParticipants(position);
+            };
+            IntStream.of(1, 2, 3).forEach(enterAs);
+            assertAllEnd(entries);
+            var departures = new ArrayList<Future<?>>();
+            departures.add(threads.submit(workers.get(1)::leave));
+            departures.add(threads.submit(workers.get(2)::leave));
+            awaitParticipants(1);
+            enterAs.accept(2);
+            assertThat(departures).noneMatch(Future::isDone);
+
+            departures.add(threads.submit(workers.getFirst()::leave));
+
+            assertAllEnd(departures);
+            assertThat(entries.getLast()).isNotDone();
+            IntStream.of(2, 3).forEach(enterAs);
+            assertAllEnd(entries);
+            workers.subList(3, 6).forEach(worker -> departures.add(threads.submit(worker::leave)));
+            assertAllEnd(departures);
+            assertThat(client.kv().get(KeyRange.prefix("d/")).kvs()).isEmpty();
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
+    private void awaitParticipants(int count) {
+        Await.await(
+                count + " participants have a key",
+                TIMEOUT,
+                () -> client.kv().get(KeyRange.prefix("d/waiters/")).count() == count);
+    }
+
+    private static void assertAllEnd(List<Future<?>> calls) {
+        calls.forEach(call -> assertThat(call).succeedsWithin(TIMEOUT));
     }
 
     @Test
