@@ -90,7 +90,7 @@ final class DevCluster {
     }
 
     private int run() throws IOException, InterruptedException {
-        Signals.installHandler(signals::add);
+        Signals.installHandler(Signals.IgnoredInterrupt.HANDLED, signals::add);
         try {
             for (var member : members) {
                 member.start(flags);

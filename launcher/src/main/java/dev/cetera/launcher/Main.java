@@ -208,7 +208,7 @@ public final class Main {
         boolean _ = GrpcTcpMetrics.disable();
         var signalExitCode = new CompletableFuture<Integer>();
         var stopping = new AtomicBoolean();
-        Signals.installHandler(signal -> {
+        Signals.installHandler(Signals.IgnoredInterrupt.HANDLED, signal -> {
             if (stopping.getAndSet(true)) {
                 Signals.raiseWithDefaultAction(signal); // second signal: exit immediately
             }
@@ -301,7 +301,10 @@ public final class Main {
 
     private static int serveProxy(Config config, ClientSockets sockets, SystemdNotifier systemd) {
         sockets.close(); // the proxy opens its own
-        return ProxyProgram.run((eventLoops, _) -> V2ProxyStep.start(config, eventLoops)::close, systemd);
+        return ProxyProgram.run(
+                (eventLoops, _) -> V2ProxyStep.start(config, eventLoops)::close,
+                Signals.IgnoredInterrupt.HANDLED,
+                systemd);
     }
 
     static String describeError(Throwable error) {

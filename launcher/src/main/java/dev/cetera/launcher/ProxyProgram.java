@@ -44,6 +44,7 @@ final class ProxyProgram {
                     (eventLoops, onFatalError) -> isGrpc
                             ? startGrpcProxy(command, eventLoops, onFatalError)::close
                             : startGateway(command, eventLoops)::close,
+                    Signals.IgnoredInterrupt.STAYS_IGNORED,
                     systemd);
         } finally {
             logs.flush();
@@ -51,14 +52,14 @@ final class ProxyProgram {
     }
 
     /// Runs a proxy and returns the exit code, or 128 plus the signal number if a signal stopped it.
-    static int run(Starter starter, SystemdNotifier systemd) {
+    static int run(Starter starter, Signals.IgnoredInterrupt ignoredInterrupt, SystemdNotifier systemd) {
         var exitFuture = new CompletableFuture<Integer>();
         try (var eventLoops = EventLoops.forProxy()) {
             var stop = starter.start(eventLoops, cause -> {
                 LOG.critical(Main.describeError(cause));
                 exitFuture.complete(Main.EXIT_FATAL);
             });
-            Signals.installHandler(signal -> {
+            Signals.installHandler(ignoredInterrupt, signal -> {
                 if (!exitFuture.complete(Main.EXIT_BY_SIGNAL + signal)) {
                     Signals.raiseWithDefaultAction(signal);
                 }

@@ -22,6 +22,14 @@ final class Signals {
 
     private static final Map<String, Integer> HANDLED = Map.of("INT", INTERRUPT, "TERM", TERMINATE);
 
+    /// What happens to SIGINT if the process starts with it ignored, as a script's background job does.
+    enum IgnoredInterrupt {
+        /// As in etcd's member and v2 proxy.
+        HANDLED,
+        /// As in etcd's gateway and gRPC proxy.
+        STAYS_IGNORED
+    }
+
     private Signals() {}
 
     /// Returns the signal's name for the log.
@@ -72,7 +80,7 @@ final class Signals {
     }
 
     /// Calls the listener on a JVM thread with the number of each SIGINT or SIGTERM.
-    static void installHandler(IntConsumer listener) {
+    static void installHandler(IgnoredInterrupt ignoredInterrupt, IntConsumer listener) {
         try {
             var signalType = Class.forName("sun.misc.Signal");
             var handlerType = Class.forName("sun.misc.SignalHandler");
@@ -86,8 +94,11 @@ final class Signals {
                 var signal = signalType.getConstructor(String.class).newInstance(entry.getKey());
                 var proxy = MethodHandleProxies.asInterfaceInstance(handlerType, handler);
                 var previous = handle.invoke(null, signal, proxy);
-                // The JVM leaves an ignored signal alone, unlike Go. A script's background job ignores SIGINT.
-                if (Objects.equals(previous, handlerType.getField("SIG_IGN").get(null))) {
+                boolean isWanted = entry.getValue() == TERMINATE || ignoredInterrupt == IgnoredInterrupt.HANDLED;
+                // The JVM installs no handler for a signal that is ignored.
+                if (isWanted
+                        && Objects.equals(
+                                previous, handlerType.getField("SIG_IGN").get(null))) {
                     stopIgnoring(entry.getValue());
                     handle.invoke(null, signal, proxy);
                 }

@@ -85,13 +85,18 @@ public final class Signals implements AutoCloseable {
     ///
     /// @throws CanceledException if a signal has already arrived
     public static Signals withGracePeriod() {
-        // A script's background job ignores SIGINT. etcdctl handles it nevertheless, as it does SIGTERM.
+        stopIgnoringInterrupts();
+        return onSignal(() -> {});
+    }
+
+    /// Makes SIGINT work even if the process has started with it ignored, as a script's background job does. For the
+    /// commands in which etcdctl handles SIGINT; the others keep ignoring it. Call it while no instance is open.
+    public static void stopIgnoringInterrupts() {
         var onTerminate = JVM_HANDLERS.get("TERM");
         if (onTerminate != null && String.valueOf(JVM_HANDLERS.get("INT")).equals("SIG_IGN")) {
             PosixSpawn.stopIgnoringInterrupts();
             JVM_HANDLERS.put("INT", onTerminate);
         }
-        return onSignal(() -> {});
     }
 
     /// Like [#onSignal], but without a grace period: the JVM exits as soon as `action` returns.

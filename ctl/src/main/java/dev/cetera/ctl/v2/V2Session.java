@@ -7,6 +7,7 @@ import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.InterruptibleWait;
 import dev.cetera.ctl.session.PasswordPrompt;
+import dev.cetera.ctl.session.Signals;
 import dev.cetera.ctl.session.Terminal;
 import dev.cetera.endpoint.SrvRecord;
 import dev.cetera.endpoint.TlsContexts;
@@ -101,6 +102,7 @@ final class V2Session implements AutoCloseable {
 
     /// Runs a loop until a signal arrives, which counts as success.
     void untilSignal(InterruptibleWait.Step<Boolean> loop) throws IOException, CommandException {
+        Signals.stopIgnoringInterrupts();
         try {
             var _ = InterruptibleWait.interruptibly(loop);
         } catch (InterruptedException _) {

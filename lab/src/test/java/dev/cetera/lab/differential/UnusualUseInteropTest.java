@@ -130,7 +130,7 @@ class UnusualUseInteropTest {
     }
 
     /// As a script's background job does.
-    private static Program ignoringSigint(Program program) {
+    static Program ignoringSigint(Program program) {
         var command = new ArrayList<>(List.of("sh", "-c", "trap '' INT; exec \"$@\"", "sh"));
         command.addAll(program.command());
         return new Program(program.name(), command, program.environment());

@@ -23,6 +23,7 @@ import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.ctl.session.Signals;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.prometheus.MemberMetrics;
 import java.io.IOException;
@@ -92,6 +93,7 @@ public final class CheckCommands {
 
     private static void performance(Session session) throws CommandException, IOException, InterruptedException {
         var load = loadFlag(session);
+        Signals.stopIgnoringInterrupts();
         var prefix = requireEmptyPrefix(session, Duration.ofSeconds(DURATION_SECONDS), "first.");
         var latencySamples = new LatencySamples();
         var loadGenerator = newLoadGenerator(session, load, prefix, 256, 1024, latencySamples);

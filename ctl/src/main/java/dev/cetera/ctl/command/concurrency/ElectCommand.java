@@ -73,6 +73,7 @@ public final class ElectCommand {
     }
 
     private static void observe(Session session, Election election) throws CommandException, IOException {
+        Signals.stopIgnoringInterrupts();
         // Leaders are printed on other threads, so a failure must be passed to the command's thread.
         var printFailure = new CompletableFuture<CommandException>();
         try (var observation =
