@@ -32,19 +32,21 @@ final class KeyFiles {
         }
     }
 
-    static PrivateKey privateKey(String path) throws IOException {
-        try {
-            return block(path, "private").privateKey();
-        } catch (GeneralSecurityException e) {
-            throw new IOException("failed to parse private key (" + path + "): " + e.getMessage(), e);
+    /// A private key, and the block that it was read from. A file is read only once, because it may be a pipe.
+    record PrivateKeyFile(PrivateKey key, Pem block) {
+        PublicKey derivedPublicKey() throws IOException, GeneralSecurityException {
+            var multiPrimeKey = block.multiPrimePublicKey();
+            return multiPrimeKey.isPresent() ? multiPrimeKey.get() : PublicKeys.of(key);
         }
     }
 
-    /// Returns the public key that belongs to the private key in a file.
-    static PublicKey derivedPublicKey(String privatePath) throws IOException, GeneralSecurityException {
-        var block = block(privatePath, "private");
-        var multiPrimeKey = block.multiPrimePublicKey();
-        return multiPrimeKey.isPresent() ? multiPrimeKey.get() : PublicKeys.of(block.privateKey());
+    static PrivateKeyFile privateKey(String path) throws IOException {
+        try {
+            var block = block(path, "private");
+            return new PrivateKeyFile(block.privateKey(), block);
+        } catch (GeneralSecurityException e) {
+            throw new IOException("failed to parse private key (" + path + "): " + e.getMessage(), e);
+        }
     }
 
     /// Returns an HMAC secret: all bytes of the file, including a final newline, as in etcd.

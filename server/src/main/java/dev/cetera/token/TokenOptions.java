@@ -126,12 +126,13 @@ public final class TokenOptions {
 
     private static Signatures asymmetric(JWSAlgorithm method, String publicFile, String privateFile)
             throws IOException, GeneralSecurityException, JOSEException {
-        var privateKey = privateFile.isEmpty() ? null : KeyFiles.privateKey(privateFile);
+        var keyFile = privateFile.isEmpty() ? null : KeyFiles.privateKey(privateFile);
+        var privateKey = keyFile == null ? null : keyFile.key();
         PublicKey publicKey;
         if (!publicFile.isEmpty()) {
             publicKey = KeyFiles.publicKey(publicFile);
-        } else if (privateKey != null) {
-            publicKey = KeyFiles.derivedPublicKey(privateFile);
+        } else if (keyFile != null) {
+            publicKey = keyFile.derivedPublicKey();
         } else {
             throw invalid("neither pub-key nor priv-key is given");
         }

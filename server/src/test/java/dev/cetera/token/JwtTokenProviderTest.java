@@ -31,7 +31,7 @@ class JwtTokenProviderTest {
     private final JwtTokenProvider tokens;
 
     JwtTokenProviderTest() throws Exception {
-        key = KeyFiles.privateKey(TokenOptionsTest.file("rsa.pem"));
+        key = KeyFiles.privateKey(TokenOptionsTest.file("rsa.pem")).key();
         publicKey = (RSAPublicKey) KeyFiles.publicKey(TokenOptionsTest.file("rsa-public.pem"));
         tokens = providerWithTtl(300);
     }

@@ -3,6 +3,7 @@ package dev.cetera.token;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import com.nimbusds.jwt.SignedJWT;
 import dev.cetera.tls.WithEachCryptoProvider;
@@ -11,8 +12,10 @@ import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -67,6 +70,20 @@ class TokenOptionsTest {
         assertThat(derived.verify(token)).isEqualTo(new Claim("u", 1));
         assertThat(provider(jwt("rsa-three-primes-public.pem", key, ",sign-method=" + method))
                         .verify(token))
+                .isEqualTo(new Claim("u", 1));
+    }
+
+    @Test
+    void privateKeyMayComeThroughAPipe(@TempDir Path directory) throws Exception {
+        var pipe = directory.resolve("pipe").toString();
+        assertThat(new ProcessBuilder("mkfifo", pipe).start().waitFor()).isZero();
+        var writer = new ProcessBuilder("cp", file("rsa.pem"), pipe).start();
+
+        var provider = assertTimeoutPreemptively(
+                Duration.ofSeconds(60), () -> provider("jwt,sign-method=RS256,priv-key=" + pipe));
+
+        assertThat(writer.waitFor()).isZero();
+        assertThat(provider.verify(requireNonNull(provider.issue("u", 1)).signedToken()))
                 .isEqualTo(new Claim("u", 1));
     }
 
