@@ -18,6 +18,10 @@ record FileAccess(@Nullable PosixFileAttributes attributes) {
     private static final Set<PosixFilePermission> GROUP_PERMISSIONS =
             Set.of(PosixFilePermission.GROUP_READ, PosixFilePermission.GROUP_WRITE, PosixFilePermission.GROUP_EXECUTE);
 
+    /// What this process needs to write the file, and later to compress it.
+    private static final Set<PosixFilePermission> OWNER_PERMISSIONS =
+            Set.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
+
     static FileAccess of(Path file) throws IOException {
         var view = Files.getFileAttributeView(file, PosixFileAttributeView.class);
         return new FileAccess(view == null ? null : view.readAttributes());
@@ -36,17 +40,17 @@ record FileAccess(@Nullable PosixFileAttributes attributes) {
             // They were meant for another group.
             permissions.removeAll(GROUP_PERMISSIONS);
         }
-        try {
-            view.setOwner(attributes.owner());
-        } catch (IOException _) {
-            // The file stays this process's, which may have written the old one as a member of its group.
-            permissions.add(PosixFilePermission.OWNER_READ);
-            permissions.add(PosixFilePermission.OWNER_WRITE);
-        }
+        // The mode comes first: without CAP_FOWNER, root cannot change it in another user's file.
+        permissions.addAll(OWNER_PERMISSIONS);
         try {
             view.setPermissions(permissions);
         } catch (IOException _) {
             // Some file systems have one mode for all files.
+        }
+        try {
+            view.setOwner(attributes.owner());
+        } catch (IOException _) {
+            // The file stays this process's, which may have written the old one as a member of its group.
         }
     }
 }
