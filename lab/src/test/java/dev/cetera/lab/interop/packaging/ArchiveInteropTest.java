@@ -77,7 +77,8 @@ class ArchiveInteropTest {
     @Test
     void theManualsStepsInstallAnotherBuildBesideARunningMember() throws Exception {
         var manual = Files.readString(Program.repository().resolve("docs/install.md"));
-        var steps = manual.split("## Archive\n", -1)[1].split("```", -1)[1].replaceFirst("sh\n", "cd /packages\n");
+        var steps = manual.split("## Archive\n", -1)[1].split("```", -1)[1].replaceFirst(
+                "sh\n", "cd /packages; umask 077\n");
         sandbox.run(steps);
         var member = sandbox.start(AS_NOBODY, "exec /opt/cetera/bin/cetera --data-dir upgraded");
         sandbox.awaitHealthy(member, "http://127.0.0.1:2379/health");
