@@ -366,9 +366,16 @@ final class ClientPortTest {
 
     @Test
     void eachResponseHasTheVersionOfItsRequest() throws Exception {
-        var responses = sendRaw(ascii("GET /version HTTP/1.0\r\nConnection: keep-alive\r\n\r\n"
-                + "GET /absent HTTP/1.1\r\nHost: x\r\n\r\n"
-                + "GET /health HTTP/1.0\r\n\r\n"));
+        var responses = sendRaw(ascii("""
+                GET /version HTTP/1.0\r
+                Connection: keep-alive\r
+                \r
+                GET /absent HTTP/1.1\r
+                Host: x\r
+                \r
+                GET /health HTTP/1.0\r
+                \r
+                """));
         assertThat(responses)
                 .startsWith("HTTP/1.0 200 ")
                 .containsSubsequence("Connection: keep-alive", "HTTP/1.1 404 ", "HTTP/1.0 200 ", "Connection: close")
