@@ -30,7 +30,7 @@ final class PromptWatcherTest {
     private static final long NO_WAIT_MILLIS = 200;
 
     /// Watchers that need over twice the budget at once, and each several turns.
-    private enum SlowWatchers {
+    enum SlowWatchers {
         OF_2_KB(120, 2_000, 100, 40_000),
         OF_20_KB(120, 20_000, 16, 40_000),
         OF_250_KB(48, 250_000, 4, 100_000),
@@ -49,7 +49,7 @@ final class PromptWatcherTest {
         }
     }
 
-    private enum Writes {
+    enum Writes {
         SINGLE_PUTS,
         TRANSACTION,
         /// The watcher is open, and falls behind.

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,9 +46,8 @@ class DnsInteropTest {
     private TestCa ca;
     private TestCa.SignedCertificate identity;
 
-    @ParameterizedTest
-    @ValueSource(strings = {"cetera", "etcd-3.7"})
-    void clusterServesThroughSilentDnsAndAChangeOfAddress(String thirdMember) throws Exception {
+    @BeforeEach
+    void createHosts() throws Exception {
         network = scope.closing(new Namespaces(CLIENT_HOST));
         processes = scope.closing(new Processes(scope.directory()));
         ca = new TestCa(scope.directory(), "ca");
@@ -55,6 +55,11 @@ class DnsInteropTest {
                 "peer",
                 CertificateSpec.of(
                         "peer", "DNS:m1.test", "DNS:m2.test", "DNS:m3.test", "DNS:silent.test", "DNS:*.peers.test"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cetera", "etcd-3.7"})
+    void clusterServesThroughSilentDnsAndAChangeOfAddress(String thirdMember) throws Exception {
         publish(2);
         startNameServer();
         start(1, 1, Program.underTest());

@@ -36,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// and the old credential must open no connection.
 @Tag("interop")
 @Tag("release")
+@SuppressWarnings("NullAway.Init") // the first steps of the test set the fields
 class UpkeepInteropTest {
     /// Without a common name, as the gRPC proxy and the gateway need it.
     private static final CertificateSpec LOCAL = CertificateSpec.of("", "IP:127.0.0.1");

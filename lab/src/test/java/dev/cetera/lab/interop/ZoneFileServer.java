@@ -9,6 +9,7 @@ import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Properties;
 import java.util.StringJoiner;
 
@@ -35,14 +36,14 @@ final class ZoneFileServer {
                     zone.load(in);
                 }
                 var response = respond(packet.getData(), zone);
-                if (response.position() > 0) {
-                    socket.send(new DatagramPacket(response.array(), response.position(), packet.getSocketAddress()));
+                if (response.length > 0) {
+                    socket.send(new DatagramPacket(response, response.length, packet.getSocketAddress()));
                 }
             }
         }
     }
 
-    private static ByteBuffer respond(byte[] query, Properties zone) {
+    private static byte[] respond(byte[] query, Properties zone) {
         var name = new StringJoiner(".");
         int offset = HEADER_BYTES;
         for (; query[offset] > 0; offset += 1 + query[offset]) {
@@ -51,7 +52,7 @@ final class ZoneFileServer {
         var response = ByteBuffer.allocate(1024);
         var address = zone.getProperty(name.toString());
         if (address == null) {
-            return response;
+            return new byte[0];
         }
         boolean hasRecord = ByteBuffer.wrap(query).getShort(offset + 1) == TYPE_A;
         response.put(query, 0, 2) // the ID
@@ -68,6 +69,6 @@ final class ZoneFileServer {
                     .putShort((short) 4)
                     .put(InetAddress.ofLiteral(address).getAddress());
         }
-        return response;
+        return Arrays.copyOf(response.array(), response.position());
     }
 }
