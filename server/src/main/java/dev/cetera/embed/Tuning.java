@@ -11,9 +11,13 @@ import dev.cetera.logs.Log;
 import dev.cetera.mvcc.StoreLimits;
 import dev.cetera.node.spi.NodeEnvironment;
 import java.security.SecureRandom;
+import java.time.Duration;
 
 /// Applies the flags that adjust a member's disk, limits and password hashing. Immutable.
 record Tuning(Settings settings) {
+    /// How long the pauses of a compaction may delay the removal of a record that it has found.
+    private static final Duration MAX_ROUND_PAUSES = Duration.ofMillis(160);
+
     private static final Log LOG = Log.of("etcdserver");
     private static final int MIN_BCRYPT_COST = 4;
     private static final int MAX_BCRYPT_COST = 31;
@@ -53,6 +57,11 @@ record Tuning(Settings settings) {
         var limits = FeatureGate.COMPACT_HASH_CHECK.isEnabled(settings)
                 ? defaults.withMaxHashedBackendBytes(Long.MAX_VALUE)
                 : defaults;
+        var pause = settings.get(MemberSetting.COMPACTION_SLEEP_INTERVAL);
+        if (pause.isPositive()) {
+            long steps = MAX_ROUND_PAUSES.dividedBy(pause);
+            limits = limits.withCompactionRoundSteps(Math.clamp(steps, 1, limits.compactionRoundSteps()));
+        }
         long batchLimit = settings.get(MemberSetting.COMPACTION_BATCH_LIMIT);
         return batchLimit > 0
                 ? limits.withCompactionBatchRevisions(Math.clamp(batchLimit, 1, Integer.MAX_VALUE))

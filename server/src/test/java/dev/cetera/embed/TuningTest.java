@@ -29,6 +29,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class TuningTest {
     @TempDir
@@ -91,9 +93,8 @@ final class TuningTest {
         assertThat(lockedKibibytes()).isEqualTo(lockedBefore);
     }
 
-    @Test
-    void catchUpEntriesAndCompactionBatchLimitAreApplied() {
-        var tuned = tuning("--snapshot-catchup-entries=7", "--compaction-batch-limit=9")
+    private NodeEnvironment tunedEnvironment(String... flags) {
+        return tuning(flags)
                 .environment(NodeEnvironment.of(
                         TimeSource.system(),
                         RaftTransport.NONE,
@@ -101,6 +102,22 @@ final class TuningTest {
                         new Metrics(Metrics.Detail.BASIC),
                         1,
                         _ -> {}));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0s, 16", "1ns, 16", "10ms, 16", "50ms, 3", "1s, 1"})
+    void longerPausesShortenTheRoundsOfACompaction(String pause, int steps) {
+        assertThat(tunedEnvironment("--compaction-sleep-interval=" + pause)
+                        .limits()
+                        .state()
+                        .store()
+                        .compactionRoundSteps())
+                .isEqualTo(steps);
+    }
+
+    @Test
+    void catchUpEntriesAndCompactionBatchLimitAreApplied() {
+        var tuned = tunedEnvironment("--snapshot-catchup-entries=7", "--compaction-batch-limit=9");
         assertThat(tuned.logLimits().catchUpEntries()).isEqualTo(7);
         assertThat(tuned.limits().state().store().compactionBatchRevisions()).isEqualTo(9);
     }

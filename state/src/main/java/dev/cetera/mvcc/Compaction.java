@@ -1,5 +1,6 @@
 package dev.cetera.mvcc;
 
+import dev.cetera.bolt.Cursor;
 import dev.cetera.index.IndexMaintenance;
 import dev.cetera.index.IndexSnapshot;
 import dev.cetera.index.KeyVersion;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// still start there and must see the deletion.
 ///
 /// It scans only the revisions since the previous compaction. Each of them makes its predecessor obsolete, and a
-/// tombstone also itself. A round collects such records until [ObsoleteRecords] is full, and then removes them oldest
+/// tombstone also itself. A round collects such records for some steps, and then removes them oldest
 /// first, so it rewrites each leaf once. If more rounds may follow, it also takes the scanned records that those would
 /// find, so that they need not rewrite the same leaves again.
 ///
@@ -35,9 +36,6 @@ import org.jspecify.annotations.Nullable;
 /// A compaction scans at least two records for each one that is written meanwhile. While it is behind, it delays
 /// commits by up to 500 ms at a time, which slows the writers down.
 public final class Compaction {
-    /// What the index lookups of a record add to the size of a step that scans.
-    private static final long LOOKUP_BYTES = 512;
-
     /// The records to scan for each one that is written meanwhile. Above 1, each compaction leaves the next less to do.
     private static final int SCANS_PER_WRITE = 2;
 
@@ -59,6 +57,7 @@ public final class Compaction {
     private byte @Nullable [] nextKey;
 
     private ObsoleteRecords round = new ObsoleteRecords();
+    private int roundSteps;
     private boolean scanComplete;
 
     private long removedRecords;
@@ -143,7 +142,7 @@ public final class Compaction {
                 return true;
             }
         }
-        if (!round.isSealed() && !store.withView(this::scan)) {
+        if (!round.isSealed() && !store.withView(view -> scan(view, maxRecords))) {
             return true;
         }
         purge(maxRecords);
@@ -170,6 +169,7 @@ public final class Compaction {
             round = new ObsoleteRecords();
             earlierScannedRecords += roundScannedRecords;
             roundScannedRecords = 0;
+            roundSteps = 0;
         }
         if (isLast) {
             finished = true;
@@ -181,43 +181,53 @@ public final class Compaction {
     }
 
     /// Adds to the round, and returns whether it is complete.
-    private boolean scan(View view) throws IOException {
+    private boolean scan(View view, int maxRecords) throws IOException {
+        int stepsLeft = store.limits().compactionRoundSteps() - roundSteps;
         try (var snapshot = backend.snapshot()) {
             if (snapshot.generation() != generation || !view.isOf(snapshot)) {
                 return false;
             }
-            long firstRevision = hasher == null ? Math.max(0, maintenance.purgedRevision()) : 0;
-            var cursor = snapshot.cursor(Bucket.KEY);
-            var limits = store.limits();
-            var hasNext = cursor.seek(nextKey == null ? Revision.putKey(firstRevision, 0) : nextKey);
-            for (long bytes = 0; hasNext; hasNext = cursor.next()) {
-                var key = cursor.key();
-                if (!Revision.isKey(key)) {
-                    throw store.verifier().corrupt("invalid revision in bucket key");
-                }
-                if (Revision.mainOf(key) > revision) {
-                    break;
-                }
-                boolean isFull = round.size() >= limits.compactionRoundRecords();
-                if (isFull || bytes >= limits.compactionBatchBytes()) {
-                    if (isFull) {
-                        round.seal();
-                    }
-                    return isFull;
-                }
-                var record = KeyValue.of(cursor.value());
-                bytes += LOOKUP_BYTES + record.encoded().length;
-                examineRecord(view.index(), key, record);
-                nextKey = Revision.putKey(Revision.mainOf(key), Revision.subOf(key) + 1);
-                roundScannedRecords++;
-            }
+            scanComplete = !scanStep(view.index(), snapshot.cursor(Bucket.KEY), maxRecords, stepsLeft);
         }
-        scanComplete = true;
-        round.seal();
-        return true;
+        roundSteps++;
+        if (scanComplete || stepsLeft == 1 || round.capacity() <= 0) {
+            round.seal();
+        }
+        return round.isSealed();
     }
 
-    private void examineRecord(IndexSnapshot index, byte[] revisionKey, KeyValue record) throws IOException {
+    /// Returns whether records are left to scan.
+    private boolean scanStep(IndexSnapshot index, Cursor cursor, int maxRecords, int stepsLeft) throws IOException {
+        long firstRevision = hasher == null ? Math.max(0, maintenance.purgedRevision()) : 0;
+        long maxBytes = store.limits().compactionBatchBytes();
+        long bytes = 0;
+        var hasNext = cursor.seek(nextKey == null ? Revision.putKey(firstRevision, 0) : nextKey);
+        for (int count = 0; hasNext; count++, hasNext = cursor.next()) {
+            var key = cursor.key();
+            if (!Revision.isKey(key)) {
+                throw store.verifier().corrupt("invalid revision in bucket key");
+            }
+            long main = Revision.mainOf(key);
+            if (main > revision) {
+                return false;
+            }
+            if (count == maxRecords || bytes >= maxBytes || round.capacity() <= 0) {
+                return true;
+            }
+            var record = KeyValue.of(cursor.value());
+            bytes += record.encoded().length;
+            // An estimate, since a revision can have many records. It affects only the cost.
+            long recordsPerStep = Math.min(maxRecords, maxBytes / (1 + bytes / (count + 1)));
+            boolean isLastRound = revision - main < Math.min(round.capacity(), stepsLeft * recordsPerStep - count);
+            examineRecord(index, key, record, isLastRound);
+            nextKey = Revision.putKey(main, Revision.subOf(key) + 1);
+            roundScannedRecords++;
+        }
+        return false;
+    }
+
+    private void examineRecord(IndexSnapshot index, byte[] revisionKey, KeyValue record, boolean isLastRound)
+            throws IOException {
         long main = Revision.mainOf(revisionKey);
         boolean createsKey = !Revision.isTombstone(revisionKey)
                 && main > maintenance.irregularRevision()
@@ -231,8 +241,6 @@ public final class Compaction {
         if (main > maintenance.purgedRevision()) {
             round.add(index.versionBefore(key, main, version.sub()));
         }
-        // This only estimates, since a revision can have many records. In the last round, the lookup would be wasted.
-        boolean isLastRound = revision - main < store.limits().compactionRoundRecords() - round.size();
         if ((version.tombstone() || !isLastRound) && !isRetained(index, key, version)) {
             round.add(version);
         }

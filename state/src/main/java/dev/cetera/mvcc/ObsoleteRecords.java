@@ -14,8 +14,10 @@ import org.jspecify.annotations.Nullable;
 /// their revisions. So each leaf is rewritten once, and no record goes before an older one of its key. Confined to its
 /// compaction.
 final class ObsoleteRecords {
-    /// The heap usage of a record, with its reference and its share of the arrays for growing and sorting.
-    static final int RECORD_BYTES = 44;
+    /// At 44 bytes of heap each, these take 12 of a compaction's 16 MiB. The rest is for the keys of a batch, whose
+    /// values
+    /// stay in the file.
+    private static final int MAX_RECORDS = (12 << 20) / 44;
 
     /// What a rewritten leaf adds to the size of a batch, beyond its own bytes. By default a batch thus writes about a
     /// thousand scattered pages, whose sync delays the WAL's only briefly.
@@ -45,8 +47,9 @@ final class ObsoleteRecords {
         }
     }
 
-    int size() {
-        return entries.size();
+    /// Returns the number of records that can still be added. It may be exceeded by a few.
+    int capacity() {
+        return MAX_RECORDS - entries.size();
     }
 
     /// Ends the collection.

@@ -6,10 +6,12 @@ import dev.cetera.index.IndexLimits;
 
 /// The batch and node sizes of a [Store]. Immutable.
 ///
-/// @param compactionBatchRevisions the number of revisions that a [Compaction] removes in one step, which is one bolt
+/// @param compactionBatchRevisions the number of revisions that a [Compaction] scans or removes in one step, which is
+/// one bolt
 ///     transaction of a few milliseconds
 /// @param compactionBatchBytes the bytes that one step scans, and those of the leaves that it modifies
-/// @param compactionRoundRecords the number of obsolete records that a compaction collects before it removes them
+/// @param compactionRoundSteps the number of steps in which a compaction collects obsolete records before it removes
+///     them. It frees no space meanwhile.
 /// @param inlineRangeBytes the size up to which a range is served from memory; a larger one is read again in chunks
 /// @param maxHashedBackendBytes the backend size up to which a compaction computes etcd's hash, which scans the whole
 /// backend
@@ -18,7 +20,7 @@ public record StoreLimits(
         IndexLimits index,
         int compactionBatchRevisions,
         long compactionBatchBytes,
-        int compactionRoundRecords,
+        int compactionRoundSteps,
         long inlineRangeBytes,
         long maxHashedBackendBytes,
         long txnBytes) {
@@ -26,22 +28,13 @@ public record StoreLimits(
     /// faster in memory.
     private static final long TXN_BYTES = Math.min(HeapPlan.CURRENT.bytes(Budget.TRANSACTION) / 2, 16 << 20);
 
-    /// A compaction has 16 MiB of heap. The rest is for the keys of a batch, whose values stay in the file.
-    private static final int ROUND_BYTES = 12 << 20;
-
-    public static final StoreLimits DEFAULTS = new StoreLimits(
-            IndexLimits.DEFAULTS,
-            10_000,
-            16 << 20,
-            ROUND_BYTES / ObsoleteRecords.RECORD_BYTES,
-            256 << 10,
-            16 << 20,
-            TXN_BYTES);
+    public static final StoreLimits DEFAULTS =
+            new StoreLimits(IndexLimits.DEFAULTS, 10_000, 16 << 20, 16, 256 << 10, 16 << 20, TXN_BYTES);
 
     public StoreLimits {
         if (compactionBatchRevisions < 1
                 || compactionBatchBytes < 1
-                || compactionRoundRecords < 1
+                || compactionRoundSteps < 1
                 || inlineRangeBytes < 0
                 || txnBytes < 1) {
             throw new IllegalArgumentException("store limits are too small");
@@ -53,7 +46,7 @@ public record StoreLimits(
                 indexLimits,
                 compactionBatchRevisions,
                 compactionBatchBytes,
-                compactionRoundRecords,
+                compactionRoundSteps,
                 inlineRangeBytes,
                 maxHashedBackendBytes,
                 txnBytes);
@@ -64,18 +57,18 @@ public record StoreLimits(
                 index,
                 revisions,
                 compactionBatchBytes,
-                compactionRoundRecords,
+                compactionRoundSteps,
                 inlineRangeBytes,
                 maxHashedBackendBytes,
                 txnBytes);
     }
 
-    public StoreLimits withCompactionRoundRecords(int records) {
+    public StoreLimits withCompactionRoundSteps(int steps) {
         return new StoreLimits(
                 index,
                 compactionBatchRevisions,
                 compactionBatchBytes,
-                records,
+                steps,
                 inlineRangeBytes,
                 maxHashedBackendBytes,
                 txnBytes);
@@ -86,7 +79,7 @@ public record StoreLimits(
                 index,
                 compactionBatchRevisions,
                 compactionBatchBytes,
-                compactionRoundRecords,
+                compactionRoundSteps,
                 inlineRangeBytes,
                 bytes,
                 txnBytes);
@@ -97,7 +90,7 @@ public record StoreLimits(
                 index,
                 compactionBatchRevisions,
                 compactionBatchBytes,
-                compactionRoundRecords,
+                compactionRoundSteps,
                 inlineRangeBytes,
                 maxHashedBackendBytes,
                 bytes);

@@ -50,20 +50,38 @@ class CompactionTest {
     }
 
     @Test
-    void theBatchLimitBoundsTheRemovalsOfEachStep() throws IOException {
+    void theBatchLimitBoundsTheScanAndTheRemovalsOfEachStep() throws IOException {
         var compaction = begin(new IndexFixture().put(0, 100).put(0, 100));
-        int steps = 1;
-        for (; compaction.step(7); steps++) {
-            assertThat(compaction.removedRecords()).isEqualTo(7L * steps);
+        assertThat(compaction.step(20)).isTrue();
+        assertThat(compaction.progress()).as("half of the scanned records").isEqualTo(10);
+        for (boolean hasMore = true; hasMore; ) {
+            long removed = compaction.removedRecords();
+            hasMore = compaction.step(20);
+            assertThat(compaction.removedRecords() - removed).isLessThanOrEqualTo(20);
         }
-        assertThat(steps).isEqualTo(Math.ceilDiv(100, 7));
+        assertThat(compaction.removedRecords()).isEqualTo(100);
+    }
+
+    /// Writers near the quota need the space before a long scan has ended.
+    @ParameterizedTest
+    @ValueSource(ints = {1, 16})
+    void spaceIsFreedAfterTheStepsOfOneRound(int roundSteps) throws IOException {
+        var fixture = new IndexFixture(new FakeDisk(1), StoreLimits.DEFAULTS.withCompactionRoundSteps(roundSteps));
+        for (int i = 0; i < 500; i++) {
+            put(fixture, 0, 100);
+        }
+        var compaction = begin(fixture);
+        for (int step = 0; step < roundSteps; step++) {
+            assertThat(compaction.step(10)).isTrue();
+        }
+        assertThat(compaction.removedRecords()).isEqualTo(10);
     }
 
     /// Nearly every leaf becomes empty, though its records are superseded at distant revisions.
     @ParameterizedTest
-    @ValueSource(ints = {100_000, 500})
-    void leavesOfObsoleteRecordsAreFreedUnwrittenInOneRoundOrMany(int roundRecords) throws IOException {
-        var fixture = new IndexFixture(new FakeDisk(1), StoreLimits.DEFAULTS.withCompactionRoundRecords(roundRecords));
+    @ValueSource(ints = {100, 5})
+    void leavesOfObsoleteRecordsAreFreedUnwrittenInOneRoundOrMany(int roundSteps) throws IOException {
+        var fixture = new IndexFixture(new FakeDisk(1), StoreLimits.DEFAULTS.withCompactionRoundSteps(roundSteps));
         var random = new Random(1);
         fixture.put(0, 600).compact();
         for (int i = 0; i < 6_000; i++) {

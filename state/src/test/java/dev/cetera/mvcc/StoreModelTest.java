@@ -91,7 +91,7 @@ class StoreModelTest {
                     1 + random.nextInt(3));
             var limits = random.nextInt(8) == 0
                     ? StoreLimits.DEFAULTS
-                    : StoreLimits.DEFAULTS.withIndex(index).withCompactionRoundRecords(1 + random.nextInt(20));
+                    : StoreLimits.DEFAULTS.withIndex(index).withCompactionRoundSteps(1 + random.nextInt(4));
             return Store.restore(backend, limits, new IndexSettings(INDEX, log::add));
         }
 
@@ -496,8 +496,9 @@ class StoreModelTest {
         scenario.append(new Entry.Txn(List.of(new Operation.Delete(new byte[] {1}, new byte[0]))));
         scenario.append(new Entry.Compact(4));
         var compaction = scenario.compactions.getFirst();
-        assertThat(compaction.step(1)).isTrue();
-        assertThat(compaction.removedRecords()).isEqualTo(1);
+        while (compaction.removedRecords() == 0) {
+            assertThat(compaction.step(1)).isTrue();
+        }
 
         var restored = Store.restore(scenario.backend);
         assertThat(restored.store().view().revision()).isEqualTo(4);

@@ -107,9 +107,9 @@ public record SimLimits(
                 1 + random.nextInt(4));
         var store = new StoreLimits(
                 index,
-                1 + random.nextInt(random.nextBoolean() ? 8 : 60),
+                4 + random.nextInt(random.nextBoolean() ? 8 : 60),
                 random.nextBoolean() ? 16 << 20 : 10_000 + random.nextInt(100_000),
-                random.nextBoolean() ? StoreLimits.DEFAULTS.compactionRoundRecords() : 2 + random.nextInt(30),
+                random.nextBoolean() ? StoreLimits.DEFAULTS.compactionRoundSteps() : 1 + random.nextInt(3),
                 random.nextBoolean() ? 256 << 10 : 0,
                 random.nextBoolean() ? Long.MAX_VALUE : 0,
                 // A change counts about 500 bytes, so most seeds spill the transactions of a few changes.
