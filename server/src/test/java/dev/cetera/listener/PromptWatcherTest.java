@@ -16,6 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -194,6 +195,39 @@ final class PromptWatcherTest {
         }
         assertThat(slowWatchers).allMatch(watcher -> watcher.received.equals(watcher.expected));
         fast.awaitAll();
+    }
+
+    /// An idle watcher has kept up, however slowly it reads. The fast one's event comes before, among or after theirs.
+    @ParameterizedTest
+    @CsvSource({
+        "true, 30000, 100",
+        "true, 1400000, 100",
+        "true, 250000, 50",
+        "false, 30000, 100",
+        "false, 30000, 50",
+        "false, 1400000, 100"
+    })
+    void fastWatcherDoesNotWaitForAllSlowOnesThatWereIdle(boolean hasReadMuch, int valueBytes, int position)
+            throws Exception {
+        fast.open(member.connect(GRPC_GO));
+        for (int i = 0; i < 100; i++) {
+            slowWatchers.add(new Watcher("slow/" + i));
+            slowWatchers.getLast().open(member.connect(NETTY).withLink(SlowWatchers.OF_250_KB.bytesPerSecond));
+        }
+        member.tick();
+        for (int i = 0; hasReadMuch && i < 5; i++) {
+            fast.put(1, LARGE);
+            fast.awaitAll();
+        }
+        member.runFor(1);
+
+        slowWatchers.subList(0, position).forEach(watcher -> watcher.put(1, 250_000));
+        member.tick();
+        fast.put(1, valueBytes);
+        slowWatchers.subList(position, 100).forEach(watcher -> watcher.put(1, 250_000));
+
+        assertThat(fast.awaitAll()).isLessThanOrEqualTo(TURN_MILLIS);
+        slowWatchers.forEach(Watcher::awaitAll);
     }
 
     /// Their backlogs are cut too, and so compete for the memory of small responses.

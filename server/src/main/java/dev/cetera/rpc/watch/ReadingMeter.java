@@ -9,7 +9,10 @@ import java.util.concurrent.TimeUnit;
 /// One response is timed at once. Positions count the bytes of the stream. Confined to the dispatcher's thread.
 final class ReadingMeter {
     enum Pace {
+        /// It has read more than buffers hold, in time.
         PROMPT,
+        /// It has kept up so far, but had too little to read for a verdict.
+        CAUGHT_UP,
         UNKNOWN,
         SLOW
     }
@@ -67,7 +70,7 @@ final class ReadingMeter {
     /// Records that the client has read all events of its watches.
     void onCaughtUp() {
         if (pace == Pace.UNKNOWN) {
-            pace = Pace.PROMPT;
+            pace = Pace.CAUGHT_UP;
         }
     }
 }

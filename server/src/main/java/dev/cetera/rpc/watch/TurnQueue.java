@@ -2,6 +2,8 @@ package dev.cetera.rpc.watch;
 
 import dev.cetera.heap.HeapSize;
 import dev.cetera.rpc.watch.ReadingMeter.Pace;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -12,9 +14,11 @@ import org.jspecify.annotations.Nullable;
 /// Gives watch streams turns to send large responses while [WatchMemory] is short. A stream that has freed memory
 /// cannot take it again ahead of those that wait.
 ///
-/// Prompt streams go first, because they soon return what they take. After [#TURN_NANOS] of that, the others go first
-/// for as long, so that none starves. New and slow streams alternate. So do the oldest and the newest of the
-/// new ones, so that a burst of them does not delay one that follows it.
+/// Prompt and caught-up streams go first, in alternation, because they probably soon return what they take. After
+/// [#TURN_NANOS] of that, the others go first for as long, so that none starves. New and slow streams alternate too.
+///
+/// Any new or caught-up stream may turn out to be slow. Among each of these kinds, the oldest, the newest and the one
+/// with the smallest response therefore alternate, so that a burst of slow ones does not delay all that differ from it.
 ///
 /// A turn reserves the size of the response. A stream that is not slow keeps it while it is behind. Otherwise a slow
 /// one would take the memory after each of its responses.
@@ -53,6 +57,7 @@ final class TurnQueue {
 
     private final WatchMemory memory;
     private final SequencedSet<Stream> promptStreams = new LinkedHashSet<>();
+    private final SequencedSet<Stream> caughtUpStreams = new LinkedHashSet<>();
     private final SequencedSet<Stream> newStreams = new LinkedHashSet<>();
     private final SequencedSet<Stream> slowStreams = new LinkedHashSet<>();
     private final Map<Stream, Turn> turns = new LinkedHashMap<>();
@@ -69,7 +74,12 @@ final class TurnQueue {
     private @Nullable Turn firstTurn;
 
     private boolean slowIsNext;
-    private boolean newestIsNext;
+    private boolean caughtUpIsNext;
+
+    /// The number of turns that new streams have had, and caught-up ones.
+    private long newTurns;
+
+    private long caughtUpTurns;
 
     TurnQueue(WatchMemory memory) {
         this.memory = memory;
@@ -88,7 +98,10 @@ final class TurnQueue {
                 return false;
             }
         }
-        if (!promptStreams.contains(stream) && !newStreams.contains(stream) && !slowStreams.contains(stream)) {
+        if (!promptStreams.contains(stream)
+                && !caughtUpStreams.contains(stream)
+                && !newStreams.contains(stream)
+                && !slowStreams.contains(stream)) {
             queueOf(stream.pace()).add(stream);
         }
         return false;
@@ -106,6 +119,7 @@ final class TurnQueue {
     /// Ends a stream's wait or its turn.
     void remove(Stream stream) {
         promptStreams.remove(stream);
+        caughtUpStreams.remove(stream);
         newStreams.remove(stream);
         slowStreams.remove(stream);
         var turn = turns.remove(stream);
@@ -121,7 +135,7 @@ final class TurnQueue {
 
     /// Returns the number of streams that wait.
     int size() {
-        return promptStreams.size() + newStreams.size() + slowStreams.size();
+        return promptStreams.size() + caughtUpStreams.size() + newStreams.size() + slowStreams.size();
     }
 
     boolean hasWaiters() {
@@ -148,7 +162,7 @@ final class TurnQueue {
         while (hasWaiters() && !memory.isFull()) {
             var pace = nextPace();
             var queue = queueOf(pace);
-            var stream = pace == Pace.UNKNOWN && newestIsNext ? queue.getLast() : queue.getFirst();
+            var stream = nextStream(pace);
             if (stream.pace() != pace) {
                 queue.remove(stream);
                 queueOf(stream.pace()).add(stream);
@@ -167,9 +181,10 @@ final class TurnQueue {
         if (!stream.isBehind()) {
             return false;
         }
-        return turn.hasSent
-                ? promptStreams.isEmpty() && nowNanos - turn.startNanos < TURN_NANOS && stream.pace() != Pace.SLOW
-                : stream.isWritable();
+        if (!turn.hasSent) {
+            return stream.isWritable();
+        }
+        return promptStreams.isEmpty() && nowNanos - turn.startNanos < TURN_NANOS && stream.pace() != Pace.SLOW;
     }
 
     /// A response may exceed the budget, but not at the cost of a stream that has a turn.
@@ -188,6 +203,7 @@ final class TurnQueue {
     private SequencedSet<Stream> queueOf(Pace pace) {
         return switch (pace) {
             case PROMPT -> promptStreams;
+            case CAUGHT_UP -> caughtUpStreams;
             case UNKNOWN -> newStreams;
             case SLOW -> slowStreams;
         };
@@ -195,7 +211,26 @@ final class TurnQueue {
 
     private Pace nextPace() {
         var others = newStreams.isEmpty() || (slowIsNext && !slowStreams.isEmpty()) ? Pace.SLOW : Pace.UNKNOWN;
-        return queueOf(others).isEmpty() || (promptGoFirst && !promptStreams.isEmpty()) ? Pace.PROMPT : others;
+        var preferred = promptStreams.isEmpty() || (caughtUpIsNext && !caughtUpStreams.isEmpty())
+                ? Pace.CAUGHT_UP
+                : Pace.PROMPT;
+        return queueOf(others).isEmpty()
+                        || (promptGoFirst && !queueOf(preferred).isEmpty())
+                ? preferred
+                : others;
+    }
+
+    private Stream nextStream(Pace pace) {
+        var queue = queueOf(pace);
+        long position = switch (pace) {
+            case UNKNOWN -> newTurns % 3;
+            case CAUGHT_UP -> caughtUpTurns % 3;
+            case PROMPT, SLOW -> 0;
+        };
+        if (position == 2) {
+            return Collections.min(queue, Comparator.comparingLong(Stream::awaitedBytes));
+        }
+        return position == 0 ? queue.getFirst() : queue.getLast();
     }
 
     private void start(Stream stream, Pace pace, long nowNanos) {
@@ -203,7 +238,7 @@ final class TurnQueue {
         turns.put(stream, turn);
         reservedBytes += turn.reservedBytes;
         promisedBytes += turn.reservedBytes;
-        boolean isPrompt = pace == Pace.PROMPT;
+        boolean isPrompt = pace == Pace.PROMPT || pace == Pace.CAUGHT_UP;
         if (isPrompt != promptGoFirst) {
             promptGoFirst = true;
             firstTurn = null;
@@ -211,10 +246,13 @@ final class TurnQueue {
         if (isPrompt == promptGoFirst && firstTurn == null) {
             firstTurn = turn;
         }
-        if (!isPrompt) {
+        if (isPrompt) {
+            caughtUpIsNext = pace == Pace.PROMPT;
+        } else {
             slowIsNext = pace == Pace.UNKNOWN;
-            newestIsNext ^= pace == Pace.UNKNOWN;
         }
+        newTurns += pace == Pace.UNKNOWN ? 1 : 0;
+        caughtUpTurns += pace == Pace.CAUGHT_UP ? 1 : 0;
         stream.onTurn();
     }
 }
