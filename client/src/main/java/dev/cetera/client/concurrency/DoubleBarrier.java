@@ -18,7 +18,8 @@ public final class DoubleBarrier {
     private final int count;
     private @Nullable WaiterKey waiter;
 
-    /// The revision of the ready key that admitted this participant. Later keys belong to the next group.
+    /// The revision of the last put of the ready key that admitted this participant. Later keys belong to the next
+    /// group.
     private long readyRevision;
 
     /// Creates one participant's handle to the barrier.
@@ -79,7 +80,7 @@ public final class DoubleBarrier {
         return session.client().kv().get(KeyRange.prefix(waitersPrefix), option.withCreateRevisions(0, revision));
     }
 
-    /// Blocks until all participants have left, except those that arrived after the barrier had opened. Returns
+    /// Blocks until all participants have left, except latecomers that wait for the next group. Returns
     /// immediately if the caller has not entered.
     public void leave() {
         var ownKey = waiter;
@@ -94,11 +95,23 @@ public final class DoubleBarrier {
         }
     }
 
+    /// Lists this participant's group. A latecomer that is admitted, such as a participant that has restarted, puts the
+    /// same ready key again. A ready key that was created later is the next group's.
+    private GetResponse admittedParticipants() {
+        readyRevision = session.client()
+                .kv()
+                .get(readyKey)
+                .first()
+                .filter(key -> key.createRevision() <= readyRevision)
+                .map(key -> Math.max(readyRevision, key.modRevision()))
+                .orElse(readyRevision);
+        return participantsUpTo(readyRevision);
+    }
+
     /// As in Go, the oldest participant leaves last, and deletes the ready key before its own.
     private void awaitDepartures(WaiterKey ownKey) {
         var waits = new KeyWaits(session.client());
-        var present = participantsUpTo(readyRevision);
-        for (; !present.kvs().isEmpty(); present = participantsUpTo(readyRevision)) {
+        for (var present = admittedParticipants(); !present.kvs().isEmpty(); present = admittedParticipants()) {
             var keys = present.kvs();
             if (!ownKey.isSameKey(keys.get(0))) {
                 ownKey.leave();

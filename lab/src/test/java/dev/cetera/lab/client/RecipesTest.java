@@ -372,6 +372,30 @@ class RecipesTest extends SharedMemberFixture {
         }
     }
 
+    @Test
+    void aDoubleBarrierWaitsForAParticipantThatWasAdmittedAgainAfterARestart() throws Exception {
+        var threads = Executors.newVirtualThreadPerTaskExecutor();
+        try (var session = Session.open(client, TTL)) {
+            var first = new DoubleBarrier(session, "d", 2);
+            var entry = threads.submit(first::enter);
+            awaitParticipants(1);
+            try (var crashing = Session.open(client, TTL)) {
+                new DoubleBarrier(crashing, "d", 2).enter();
+                assertThat(entry).succeedsWithin(TIMEOUT);
+            }
+            awaitParticipants(1);
+            var restarted = new DoubleBarrier(session, "d", 2);
+            restarted.enter();
+
+            var departure = threads.submit(first::leave);
+
+            assertThat(departure).failsWithin(Duration.ofMillis(500)).withThrowableOfType(TimeoutException.class);
+            assertAllEnd(List.of(threads.submit(restarted::leave), departure));
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
     private void awaitParticipants(int count) {
         Await.await(
                 count + " participants have a key",
