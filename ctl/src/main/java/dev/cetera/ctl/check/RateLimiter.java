@@ -9,6 +9,7 @@ public final class RateLimiter {
     private final long intervalNanos;
     private final long backlogNanos;
     private final long endNanos;
+    private volatile boolean stopped;
 
     @GuardedBy("this")
     private long dueNanos;
@@ -24,9 +25,18 @@ public final class RateLimiter {
         this.dueNanos = nowNanos - intervalNanos;
     }
 
+    /// Ends the run early. The writes that were already scheduled are still made.
+    public void stop() {
+        stopped = true;
+    }
+
+    public boolean isStopped() {
+        return stopped;
+    }
+
     /// Returns when the next write is due, which may be in the past, or empty if the run is over.
     synchronized OptionalLong next(long nowNanos) {
         dueNanos = Math.max(dueNanos + intervalNanos, nowNanos - backlogNanos);
-        return dueNanos < endNanos ? OptionalLong.of(dueNanos) : OptionalLong.empty();
+        return dueNanos < endNanos && !stopped ? OptionalLong.of(dueNanos) : OptionalLong.empty();
     }
 }

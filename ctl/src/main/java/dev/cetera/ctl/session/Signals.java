@@ -70,7 +70,7 @@ public final class Signals implements AutoCloseable {
     /// Runs `action` if a signal arrives while the result is open, and then allows a grace period for cleanup.
     ///
     /// @throws CanceledException if a signal has already arrived
-    static Signals onSignal(Runnable action) {
+    public static Signals onSignal(Runnable action) {
         return onSignalWithoutGrace(() -> {
             action.run();
             try {

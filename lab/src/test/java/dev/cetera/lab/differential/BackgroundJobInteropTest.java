@@ -110,7 +110,7 @@ class BackgroundJobInteropTest {
     @ParameterizedTest
     @Tag("release")
     @ValueSource(strings = {"cetera", "go"})
-    void checkPerfEnds(String name) throws Exception {
+    void checkPerfEndsAndDeletesItsKeys(String name) throws Exception {
         var check = launch(ctl(name, 3), "check perf --prefix=perf/" + name);
         await(
                 "the check writes",
@@ -118,6 +118,8 @@ class BackgroundJobInteropTest {
                 () -> client.kv().get(KeyRange.prefix("perf/" + name)).count() > 0);
         Signals.send("INT", check.pid());
         assertThat(check.onExit()).succeedsWithin(Duration.ofSeconds(30));
+        assertThat(check.exitValue()).as("the code of a verdict").isIn(0, 1);
+        assertThat(client.kv().get(KeyRange.prefix("perf/" + name)).count()).isZero();
     }
 
     @ParameterizedTest

@@ -103,10 +103,21 @@ public final class CheckCommands {
                 load.clients(),
                 startNanos,
                 Duration.ofSeconds(DURATION_SECONDS).toNanos());
+        // As in etcdctl, a signal only shortens the run. Keys that were left would fail the next check.
+        try (var _ = Signals.onSignal(rateLimiter::stop)) {
+            runWithProgress(session, loadGenerator, rateLimiter);
+            var summary = latencySamples.summary(System.nanoTime() - startNanos);
+            cleanUp(session, prefix, CLEANUP_TIMEOUT);
+            printVerdict(session, load, summary);
+        }
+    }
+
+    private static void runWithProgress(Session session, LoadGenerator loadGenerator, RateLimiter rateLimiter)
+            throws InterruptedException {
         try (var bar = session.progress(ProgressBar.Visibility.IMMEDIATE, DURATION_SECONDS, String::valueOf)) {
             var clock = Thread.ofVirtual().name("clock").start(() -> {
                 try {
-                    for (int i = 0; i < DURATION_SECONDS; i++) {
+                    for (int i = 0; i < DURATION_SECONDS && !rateLimiter.isStopped(); i++) {
                         Thread.sleep(Duration.ofSeconds(1));
                         bar.add(1);
                     }
@@ -117,9 +128,6 @@ public final class CheckCommands {
             loadGenerator.runAtRate(rateLimiter);
             clock.join();
         }
-        var summary = latencySamples.summary(System.nanoTime() - startNanos);
-        cleanUp(session, prefix, CLEANUP_TIMEOUT);
-        printVerdict(session, load, summary);
     }
 
     private static void printVerdict(Session session, LoadProfile load, LatencySamples.Summary summary)
