@@ -4,8 +4,7 @@ import java.io.IOException;
 import java.util.List;
 
 /// Measures the steady state, in which the compilers take under 2% of the members' CPU time. Each interval of
-/// saturating
-/// puts includes a compaction. Stateless.
+/// saturating puts includes a compaction. Stateless.
 final class CompiledSuite {
     private static final double STEADY_SHARE = 0.02;
     private static final int CLIENTS = 1_000;
