@@ -21,13 +21,12 @@ import org.jspecify.annotations.Nullable;
 /// still start there and must see the deletion.
 ///
 /// It scans only the revisions since the previous compaction. Each of them makes its predecessor obsolete, and a
-/// tombstone also itself. A round collects such records for some steps, and then removes them oldest
-/// first, so it rewrites each leaf once. If more rounds may follow, it also takes the scanned records that those would
-/// find, so that they need not rewrite the same leaves again.
+/// tombstone also itself. A round collects such records for some steps, and then removes them oldest first, so it
+/// rewrites each leaf once. If more rounds may follow, it also takes the scanned records that those would find, so that
+/// they need not rewrite the same leaves again.
 ///
 /// After every commit, each key has lost only its oldest records. etcd would revive a put whose tombstone is gone, and
-/// a
-/// resumed compaction finds an older record only through its successor.
+/// a resumed compaction finds an older record only through its successor.
 ///
 /// Nothing is deleted until two things are durable. One is the scheduled compact revision, so that the compaction
 /// resumes after a crash. The other is the index up to that revision, because a restart could not redo entries whose
@@ -106,8 +105,8 @@ public final class Compaction {
     }
 
     /// Scans some records, and durably removes one batch if the round has all of its own. The caller may pause between
-    /// steps. Does nothing until the entry that requested
-    /// the compaction has been applied completely, or while the backend is being defragmented.
+    /// steps. Does nothing until the entry that requested the compaction has been applied completely, or while the
+    /// backend is being defragmented.
     ///
     /// @return true if there is more to do
     public boolean step() throws IOException {

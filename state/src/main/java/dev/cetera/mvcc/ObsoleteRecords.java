@@ -15,8 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// compaction.
 final class ObsoleteRecords {
     /// At 44 bytes of heap each, these take 12 of a compaction's 16 MiB. The rest is for the keys of a batch, whose
-    /// values
-    /// stay in the file.
+    /// values stay in the file.
     private static final int MAX_RECORDS = (12 << 20) / 44;
 
     /// What a rewritten leaf adds to the size of a batch, beyond its own bytes. By default a batch thus writes about a

@@ -7,8 +7,7 @@ import dev.cetera.index.IndexLimits;
 /// The batch and node sizes of a [Store]. Immutable.
 ///
 /// @param compactionBatchRevisions the number of revisions that a [Compaction] scans or removes in one step, which is
-/// one bolt
-///     transaction of a few milliseconds
+///     one bolt transaction of a few milliseconds
 /// @param compactionBatchBytes the bytes that one step scans, and those of the leaves that it modifies
 /// @param compactionRoundSteps the number of steps in which a compaction collects obsolete records before it removes
 ///     them. It frees no space meanwhile.

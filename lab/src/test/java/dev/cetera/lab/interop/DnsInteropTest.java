@@ -27,8 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// A cluster whose peer URLs and certificates have only names, with a DNS server that never responds to a reverse query
 /// or for one of the names. DNS then falls silent and returns, and a member moves to another address. Member `mN`
-/// starts
-/// on host N of [Namespaces], and the clients and the name server run on a host of their own.
+/// starts on host N of [Namespaces], and the clients and the name server run on a host of their own.
 @Tag("interop")
 @Tag("release")
 class DnsInteropTest {
