@@ -62,6 +62,9 @@ public final class Main {
     /// Whether a member is being opened. Read by the signal handler.
     private volatile boolean isOpeningMember;
 
+    /// See [BootstrapGuard#refusal].
+    private String bootstrapRefusal = "";
+
     Main() {
         this(new CatchUpProgress(TimeSource.system()));
     }
@@ -144,11 +147,16 @@ public final class Main {
             }
             case Outcome.Proxy proxy -> ProxyProgram.run(proxy, Logs.install(err, systemd.stderrReader()), systemd);
             case Outcome.Dev dev -> DevCluster.run(dev, out, err);
-            case Outcome.Run(var config, var notes) -> {
+            case Outcome.Run(var config, var notes, var ignoredConfigFile) -> {
                 Logs.bufferUntilInstalled();
+                bootstrapRefusal =
+                        BootstrapGuard.of(ignoredConfigFile, environment).refusal(config);
                 try (var sockets = new ClientSockets(config)) {
-                    // First of all, because each refused connection lengthens a client's backoff.
-                    sockets.tryListen();
+                    // First of all, because each refused connection lengthens a client's backoff. A start that
+                    // will be refused must not take the port from the process that has the data.
+                    if (bootstrapRefusal.isEmpty()) {
+                        sockets.tryListen();
+                    }
                     yield serve(config, sockets, notes, systemd);
                 }
             }
@@ -184,6 +192,10 @@ public final class Main {
             CryptoSetup.forMember(config);
             if (V2ProxyStep.isProxy(config)) {
                 return serveProxy(config, sockets, systemd);
+            }
+            // With autopilot, the member may still find a cluster to join.
+            if (!bootstrapRefusal.isEmpty() && !config.settings().get(MemberSetting.AUTOPILOT)) {
+                throw new IOException(bootstrapRefusal);
             }
             // Before the signal handlers are installed, so that a signal ends the wait for other members.
             var discovered = Standalone.discover(config, sockets);
@@ -255,7 +267,8 @@ public final class Main {
                     nodeFactory,
                     logs::setLevel,
                     cause -> exitFuture.complete(exitCode(config, cause)),
-                    signalExitCode::isDone);
+                    signalExitCode::isDone,
+                    bootstrapRefusal);
         } catch (IOException | RuntimeException e) {
             stopExtending.run();
             if (e instanceof InterruptedIOException && signalExitCode.isDone()) {

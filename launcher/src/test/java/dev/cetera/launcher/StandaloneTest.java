@@ -348,7 +348,7 @@ final class StandaloneTest {
             var startFuture = threads.submit(() -> {
                 try (var sockets = new ClientSockets(config)) {
                     var member = new FakeMember(new CompletableFuture<>());
-                    return Standalone.start(config, sockets, member, _ -> {}, _ -> {}, cancelled::get);
+                    return Standalone.start(config, sockets, member, _ -> {}, _ -> {}, cancelled::get, "");
                 }
             });
             try {
@@ -372,7 +372,7 @@ final class StandaloneTest {
         try (var sockets = new ClientSockets(config)) {
             var discovered = Standalone.discover(config, sockets);
             try (var socket = send(port, GET_VERSION);
-                    var _ = Standalone.start(discovered, sockets, member, _ -> {}, _ -> {}, () -> false)) {
+                    var _ = Standalone.start(discovered, sockets, member, _ -> {}, _ -> {}, () -> false, "")) {
                 assertHeld(socket);
                 member.ready.complete(null);
                 assertThat(readAll(socket)).contains(" 200 OK");
@@ -426,7 +426,7 @@ final class StandaloneTest {
             Config config, NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> onExit)
             throws IOException {
         try (var sockets = new ClientSockets(config)) {
-            return Standalone.start(config, sockets, factory, logLevel, onExit, () -> false);
+            return Standalone.start(config, sockets, factory, logLevel, onExit, () -> false, "");
         }
     }
 }

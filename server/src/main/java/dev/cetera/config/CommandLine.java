@@ -15,7 +15,8 @@ public final class CommandLine {
         /// Run a member.
         ///
         /// @param notes lines to log once logging is set up
-        record Run(Config config, List<Note> notes) implements Outcome {}
+        /// @param ignoredConfigFile the value of `ETCD_CONFIG_FILE` if no file was loaded, or empty
+        record Run(Config config, List<Note> notes, String ignoredConfigFile) implements Outcome {}
 
         /// Run the gateway or the gRPC proxy.
         ///
@@ -60,7 +61,8 @@ public final class CommandLine {
         }
         var reader = new FlagReader();
         try {
-            return new Outcome.Run(Config.of(reader.read(args, environment)), reader.notes());
+            var config = Config.of(reader.read(args, environment));
+            return new Outcome.Run(config, reader.notes(), reader.ignoredConfigFile());
         } catch (FlagReader.VersionRequested e) {
             return new Outcome.Print(version(e.release), "");
         } catch (Flags.HelpRequested _) {

@@ -60,6 +60,7 @@ final class FlagReader {
     private Flags flags = new Flags(ServerFlags.all());
     private final List<Note> notes = new ArrayList<>();
     private boolean fromFile;
+    private String ignoredConfigFile = "";
 
     /// `--version` was among the arguments.
     static final class VersionRequested extends Exception {
@@ -80,14 +81,16 @@ final class FlagReader {
             throw conflict("'" + flags.remainingArgs().getFirst() + "' is not a valid flag");
         }
         var file = flags.get(MemberSetting.CONFIG_FILE);
+        var fileInEnvironment = environment.getOrDefault(
+                flags.spec(MemberSetting.CONFIG_FILE.name()).environmentVariable(), "");
         if (file.isEmpty() && isInvokedAsEtcd(environment)) {
-            file = environment.getOrDefault(
-                    flags.spec(MemberSetting.CONFIG_FILE.name()).environmentVariable(), "");
+            file = fileInEnvironment;
         }
         if (flags.get(MemberSetting.VERSION)) {
             throw new VersionRequested(versionToPrint(file, environment));
         }
         if (file.isEmpty()) {
+            ignoredConfigFile = fileInEnvironment;
             readEnvironment(environment);
         } else {
             readFileAndRelease(file, environment);
@@ -133,6 +136,11 @@ final class FlagReader {
     /// Returns the lines to log. Valid even after [#read] has failed.
     List<Note> notes() {
         return List.copyOf(notes);
+    }
+
+    /// Returns the value of `ETCD_CONFIG_FILE` if no file was loaded, or an empty string.
+    String ignoredConfigFile() {
+        return ignoredConfigFile;
     }
 
     private static String message(Exception e) {

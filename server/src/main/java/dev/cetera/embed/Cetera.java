@@ -43,7 +43,8 @@ public final class Cetera implements AutoCloseable {
             throw new IOException("--proxy starts a v2 proxy, which cannot be embedded");
         }
         try (var sockets = new ClientSockets(config)) {
-            return start(DiscoveryStep.run(config, sockets), sockets, DiskMember::start, _ -> {}, onFatal, () -> false);
+            var discovered = DiscoveryStep.run(config, sockets);
+            return start(discovered, sockets, DiskMember::start, _ -> {}, onFatal, () -> false, "");
         }
     }
 
@@ -51,13 +52,15 @@ public final class Cetera implements AutoCloseable {
     ///
     /// @param onLogLevelChange called when an operator changes the log level over HTTP
     /// @param cancelled see [JoinStep#start]
+    /// @param bootstrapRefusal see [JoinStep#start]
     static Cetera start(
             Config config,
             ClientSockets sockets,
             NodeFactory factory,
             Consumer<LogLevel> onLogLevelChange,
             Consumer<Throwable> onFatal,
-            BooleanSupplier cancelled)
+            BooleanSupplier cancelled,
+            String bootstrapRefusal)
             throws IOException {
         sockets.tryListen();
         Interceptors.check(config.settings());
@@ -67,7 +70,7 @@ public final class Cetera implements AutoCloseable {
             return new Cetera(server);
         };
         return config.settings().get(MemberSetting.AUTOPILOT)
-                ? JoinStep.start(config, sockets, cancelled, starter)
+                ? JoinStep.start(config, sockets, cancelled, bootstrapRefusal, starter)
                 : starter.start();
     }
 

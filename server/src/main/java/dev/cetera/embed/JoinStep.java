@@ -53,7 +53,9 @@ final class JoinStep {
     /// Blocks until the member has joined a cluster, and starts it.
     ///
     /// @param cancelled polled while it waits; the start then fails, as it does after an interrupt
-    static Cetera start(Config config, ClientSockets sockets, BooleanSupplier cancelled, Starter starter)
+    /// @param bootstrapRefusal why the member may only join a cluster, or empty
+    static Cetera start(
+            Config config, ClientSockets sockets, BooleanSupplier cancelled, String bootstrapRefusal, Starter starter)
             throws IOException {
         var actions = new ConcurrentLinkedQueue<AutopilotAction>();
         var memberConfig = DiskMember.memberConfig(config);
@@ -63,7 +65,8 @@ final class JoinStep {
                 TimeSource.system(),
                 new SecureRandom(),
                 actions::add,
-                request -> JoinSignatures.sign(config, request));
+                request -> JoinSignatures.sign(config, request),
+                bootstrapRefusal);
         var damageReason = "";
         while (true) {
             var joiner = Joiner.open(memberConfig, environment, damageReason);

@@ -49,15 +49,17 @@ public final class Standalone {
     /// @param onLogLevelChange called when an operator changes the log level over HTTP
     /// @param onFatal called once, on a dedicated thread, if the member cannot continue or was removed
     /// @param cancelled polled while a member with `--autopilot` waits to join a cluster; the start then fails
+    /// @param bootstrapRefusal why a member with `--autopilot` may only join a cluster, or empty
     public static Cetera start(
             Config config,
             ClientSockets sockets,
             NodeFactory factory,
             Consumer<LogLevel> onLogLevelChange,
             Consumer<Throwable> onFatal,
-            BooleanSupplier cancelled)
+            BooleanSupplier cancelled,
+            String bootstrapRefusal)
             throws IOException {
-        return Cetera.start(config, sockets, factory, onLogLevelChange, onFatal, cancelled);
+        return Cetera.start(config, sockets, factory, onLogLevelChange, onFatal, cancelled, bootstrapRefusal);
     }
 
     /// Returns whether autopilot repairs a member that has ended with this failure when it is started again.

@@ -28,13 +28,15 @@ import org.jspecify.annotations.Nullable;
 /// @param foreignUrls the URLs that belong to other clusters
 /// @param listenPeriodElapsed whether running members have had time to dial this one
 /// @param joinRequested whether it has sent a join request to a cluster with a leader
+/// @param bootstrapRefusal why it must not take part in a bootstrap, or empty
 record JoinPlanner(
         MemberReport self,
         ClusterIdentity identity,
         List<Contact> contacts,
         Set<String> foreignUrls,
         boolean listenPeriodElapsed,
-        boolean joinRequested) {
+        boolean joinRequested,
+        String bootstrapRefusal) {
     /// The next step.
     sealed interface Decision {}
 
@@ -63,6 +65,9 @@ record JoinPlanner(
     /// Give up, because the member is damaged and has no peers.
     record NoPeers() implements Decision {}
 
+    /// Give up, because no cluster exists, and the member must not create one.
+    record RefuseBootstrap() implements Decision {}
+
     JoinPlanner {
         foreignUrls = Set.copyOf(foreignUrls);
         contacts = List.copyOf(contacts);
@@ -76,9 +81,15 @@ record JoinPlanner(
         if (self.getState() == MemberReport.State.DAMAGED && contacts.isEmpty() && listenPeriodElapsed) {
             return new NoPeers();
         }
-        return !identity.mayBootstrap() || self.getState() != MemberReport.State.EMPTY
-                ? new Wait("waiting for a running member to respond: " + contacts)
-                : bootstrap(identity.initialCluster());
+        if (!identity.mayBootstrap() || self.getState() != MemberReport.State.EMPTY) {
+            return new Wait("waiting for a running member to respond: " + contacts);
+        }
+        if (bootstrapRefusal.isEmpty()) {
+            return bootstrap(identity.initialCluster());
+        }
+        return listenPeriodElapsed && contacts.stream().allMatch(contact -> contact.hasState(MemberReport.State.EMPTY))
+                ? new RefuseBootstrap()
+                : new Wait("waiting for a running member to respond, and " + bootstrapRefusal);
     }
 
     /// Returns what the running contacts know of their cluster.

@@ -50,21 +50,23 @@ public final class Joiner {
     /// What a joiner gets from its owner.
     ///
     /// @param random draws the member ID; it must not repeat after a loss of the disk
+    /// @param bootstrapRefusal why the member must not take part in a bootstrap, or empty
     public record Environment(
             Disk disk,
             WalOptions walOptions,
             TimeSource time,
             RandomGenerator random,
             Consumer<AutopilotAction> onAction,
-            Signer signer) {
-        /// Creates the environment of a member without a certificate.
+            Signer signer,
+            String bootstrapRefusal) {
+        /// Creates the environment of a member that has no certificate, and may bootstrap.
         public Environment(
                 Disk disk,
                 WalOptions walOptions,
                 TimeSource time,
                 RandomGenerator random,
                 Consumer<AutopilotAction> onAction) {
-            this(disk, walOptions, time, random, onAction, request -> request);
+            this(disk, walOptions, time, random, onAction, request -> request, "");
         }
     }
 
@@ -179,13 +181,14 @@ public final class Joiner {
 
     /// Returns the response to `/members/report`.
     public MemberReport report() {
+        boolean mayBootstrap =
+                identity.mayBootstrap() && environment.bootstrapRefusal().isEmpty();
         return MemberReport.newBuilder()
                 .setState(damage.isEmpty() ? MemberReport.State.EMPTY : MemberReport.State.DAMAGED)
                 .setID(id)
                 .setName(config.name())
                 .setAutopilot(true)
-                .setInitialCluster(
-                        identity.mayBootstrap() ? identity.initialCluster().toString() : "")
+                .setInitialCluster(mayBootstrap ? identity.initialCluster().toString() : "")
                 .addAllKnownPeerURLs(knownUrls.ownClusterUrls())
                 .addAllTokenHashes(identity.tokenHashes())
                 .setActivity(loggedStatus)
@@ -231,8 +234,14 @@ public final class Joiner {
                 .toList();
         var contacts = knownUrls.filterResponses(others, identity);
         store(List.of(), false);
-        var planner =
-                new JoinPlanner(report(), identity, contacts, knownUrls.foreign(), listenPeriodElapsed, joinRequested);
+        var planner = new JoinPlanner(
+                report(),
+                identity,
+                contacts,
+                knownUrls.foreign(),
+                listenPeriodElapsed,
+                joinRequested,
+                environment.bootstrapRefusal());
         switch (planner.decide()) {
             case JoinPlanner.Wait(var reason) -> logStatus("autopilot is " + reason);
             case JoinPlanner.NewId() -> {
@@ -241,6 +250,7 @@ public final class Joiner {
                 store(List.of(), false);
             }
             case JoinPlanner.Fail(var reason) -> throw abortJoin(reason);
+            case JoinPlanner.RefuseBootstrap() -> throw new StartException(environment.bootstrapRefusal());
             case JoinPlanner.NoPeers() -> throw new StartException(damage + "; no other member is known to replace it");
             case JoinPlanner.SendJoinRequest request -> {
                 if (mayReplaceDirectory(contacts)) {

@@ -50,12 +50,13 @@ class JoinPlannerTest {
         return new Member(id, List.of(url(name)), name, published ? List.of("http://client") : List.of(), false);
     }
 
-    private static JoinPlanner.Decision decide(MemberReport.Builder self, Contact... contacts)
-            throws BadClusterException {
+    private String bootstrapRefusal = "";
+
+    private JoinPlanner.Decision decide(MemberReport.Builder self, Contact... contacts) throws BadClusterException {
         return decide(self, true, contacts);
     }
 
-    private static JoinPlanner.Decision decide(MemberReport.Builder self, boolean mayBootstrap, Contact... contacts)
+    private JoinPlanner.Decision decide(MemberReport.Builder self, boolean mayBootstrap, Contact... contacts)
             throws BadClusterException {
         var identity = new ClusterIdentity(
                 self.getID(),
@@ -66,7 +67,8 @@ class JoinPlannerTest {
                 mayBootstrap,
                 List.of(),
                 List.of());
-        return new JoinPlanner(self.build(), identity, List.of(contacts), Set.of(), true, false).decide();
+        return new JoinPlanner(self.build(), identity, List.of(contacts), Set.of(), true, false, bootstrapRefusal)
+                .decide();
     }
 
     @Test
@@ -91,6 +93,17 @@ class JoinPlannerTest {
             assertThat(decide(emptyReport("a"), waitingContact(emptyReport("b")), third))
                     .isInstanceOf(JoinPlanner.Wait.class);
         }
+    }
+
+    @Test
+    void aBootstrapIsRefusedOnlyOnceNoClusterCanExist() throws Exception {
+        bootstrapRefusal = "its data is elsewhere";
+        assertThat(decide(emptyReport("b"), waitingContact(emptyReport("a")), waitingContact(emptyReport("c"))))
+                .isInstanceOf(JoinPlanner.RefuseBootstrap.class);
+        assertThat(decide(emptyReport("a"), waitingContact(emptyReport("b")), unreachableContact("c")))
+                .isInstanceOfSatisfying(
+                        JoinPlanner.Wait.class,
+                        wait -> assertThat(wait.reason()).contains(bootstrapRefusal));
     }
 
     @Test

@@ -63,6 +63,7 @@ class JoinerTest {
     private final FakeDisk disk = new FakeDisk(1);
     private final Random random = new Random(1);
     private final FakeLeader leader = new FakeLeader();
+    private String bootstrapRefusal = "";
     private long nanos = Duration.ofDays(1000).toNanos();
 
     private static final class FakeLeader implements PeerClient {
@@ -136,7 +137,8 @@ class JoinerTest {
             }
         };
         leader.requests.clear();
-        var environment = new Joiner.Environment(disk, new WalOptions(4096), time, random, _ -> {});
+        var environment = new Joiner.Environment(
+                disk, new WalOptions(4096), time, random, _ -> {}, request -> request, bootstrapRefusal);
         return Objects.requireNonNull(Joiner.open(config, environment, damage));
     }
 
@@ -175,6 +177,16 @@ class JoinerTest {
         assertThat(joiner.report().getActivity()).contains("31 MiB of free space in /data");
 
         disk.limitCapacity(2 * BACKEND_BYTES);
+        assertThat(secondsToJoin(joiner)).isZero();
+    }
+
+    @Test
+    void aMemberThatMustNotBootstrapPreventsTheBootstrapOfOthersAndJoins() throws Exception {
+        assertThat(open("").report().getInitialCluster()).isNotEmpty();
+        bootstrapRefusal = "its data is elsewhere";
+        var joiner = open("");
+
+        assertThat(joiner.report().getInitialCluster()).isEmpty();
         assertThat(secondsToJoin(joiner)).isZero();
     }
 

@@ -1,0 +1,160 @@
+package dev.cetera.launcher;
+
+import dev.cetera.config.Clustering;
+import dev.cetera.config.Config;
+import dev.cetera.disk.IoErrors;
+import dev.cetera.embed.Standalone;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// Detects that a member is about to bootstrap a cluster only because it lacks the settings of an existing one. Clients
+/// would take that empty cluster for theirs. Immutable.
+///
+/// @param ignoredConfigFile the value of `ETCD_CONFIG_FILE` if that file was not loaded, or empty
+/// @param checksHost whether to examine the files of the host packages
+/// @param root the root of the file system that has these files
+record BootstrapGuard(String ignoredConfigFile, boolean checksHost, Path root) {
+    /// The variable by which `cetera.service` enables the checks of the host.
+    static final String HOST_VARIABLE = "CETERA_CHECK_HOST";
+
+    private static final String SETTINGS = "etc/default/cetera";
+    private static final String STATE_DIRECTORY = "var/lib/cetera";
+    private static final String ETCD_UNIT_LINK = "etc/systemd/system/multi-user.target.wants/etcd.service";
+    private static final String ETCD_CLIENT_PORT = "2379";
+
+    /// The levels below the state directory that are searched for data directories.
+    private static final int SEARCH_DEPTH = 3;
+
+    static BootstrapGuard of(String ignoredConfigFile, Map<String, String> environment) {
+        return new BootstrapGuard(ignoredConfigFile, "true".equals(environment.get(HOST_VARIABLE)), Path.of("/"));
+    }
+
+    /// Returns why the member must not bootstrap a cluster, with the remedy. Empty if it may, or if it restarts
+    /// or has the state `existing`.
+    String refusal(Config config) {
+        if ((ignoredConfigFile.isEmpty() && !checksHost)
+                || config.clustering().beginning() == Clustering.Beginning.JOIN
+                || !Standalone.isNew(config)) {
+            return "";
+        }
+        return checkConfigFile()
+                .or(() -> checkHost(config))
+                .map(reason -> "refusing to bootstrap an empty cluster: " + reason)
+                .orElse("");
+    }
+
+    private Optional<String> checkConfigFile() {
+        if (ignoredConfigFile.isEmpty() || Files.notExists(Path.of(ignoredConfigFile))) {
+            return Optional.empty();
+        }
+        return findConfiguredData()
+                .map(finding -> "ETCD_CONFIG_FILE is ignored under this program name, and " + finding
+                        + "; pass --config-file=" + ignoredConfigFile + ", or unset the variable for a new cluster");
+    }
+
+    /// Describes the member that the ignored file has or may have.
+    private Optional<String> findConfiguredData() {
+        Config configured;
+        try {
+            configured = Config.ofFlags("--config-file=" + ignoredConfigFile);
+        } catch (IllegalArgumentException e) {
+            return Optional.of("its file cannot be read (" + e.getMessage() + ")");
+        }
+        var dataDir = Path.of(configured.dataDir());
+        if (!dataDir.isAbsolute()) {
+            return Optional.of("its file has no absolute data-dir that could be checked for a member");
+        }
+        var walDir = configured.walDir();
+        try {
+            if (holdsMember(dataDir)) {
+                return Optional.of("the data-dir of its file, " + dataDir + ", holds a member");
+            }
+            return walDir != null && hasWal(Path.of(walDir))
+                    ? Optional.of("the wal-dir of its file, " + walDir + ", holds a member")
+                    : Optional.empty();
+        } catch (IOException e) {
+            return Optional.of("a directory of its file cannot be read (" + IoErrors.describe(e) + ")");
+        }
+    }
+
+    private Optional<String> checkHost(Config config) {
+        if (!checksHost) {
+            return Optional.empty();
+        }
+        return checkSavedSettings()
+                .or(() -> checkStateDirectory(config))
+                .or(() -> checkEtcdUnit(config))
+                .map(reason ->
+                        reason + ". For a new cluster, set " + HOST_VARIABLE + "=false in " + root.resolve(SETTINGS));
+    }
+
+    private Optional<String> checkSavedSettings() {
+        var saved = root.resolve(SETTINGS + ".rpmsave");
+        return Files.exists(saved)
+                ? Optional.of(saved + " has the settings of an earlier installation; move it back to "
+                        + root.resolve(SETTINGS))
+                : Optional.empty();
+    }
+
+    private Optional<String> checkStateDirectory(Config config) {
+        try {
+            return findMember(root.resolve(STATE_DIRECTORY), Path.of(config.dataDir()), SEARCH_DEPTH)
+                    .map(dataDir -> dataDir + " holds a member; restore its settings, with ETCD_DATA_DIR=" + dataDir);
+        } catch (IOException e) {
+            return Optional.of("a directory that may hold a member cannot be read (" + IoErrors.describe(e)
+                    + "); make it readable for the service");
+        }
+    }
+
+    /// The service would get the port as soon as etcd stops, also if that is only to replace it.
+    private Optional<String> checkEtcdUnit(Config config) {
+        return Files.exists(root.resolve(ETCD_UNIT_LINK))
+                        && config.addresses().listenClient().stream()
+                                .anyMatch(url -> url.port().equals(ETCD_CLIENT_PORT))
+                ? Optional.of("etcd.service is enabled, and this member would take its port " + ETCD_CLIENT_PORT
+                        + "; to keep etcd's data, disable cetera.service and see 'Replace etcd's service' in"
+                        + " /usr/share/doc/cetera/docs/install.md, or else disable etcd.service")
+                : Optional.empty();
+    }
+
+    /// Returns a data directory at or below `dir` that holds a member. A failed first start can leave a backend in
+    /// `own`, so that one is excluded.
+    private static Optional<Path> findMember(Path dir, Path own, int depth) throws IOException {
+        if (holdsMember(dir) && !(Files.exists(own) && Files.isSameFile(dir, own))) {
+            return Optional.of(dir);
+        }
+        for (var child : depth == 0 ? List.<Path>of() : list(dir)) {
+            // Only root can read lost+found, which a mounted volume has.
+            if (Files.isDirectory(child) && !child.endsWith("lost+found")) {
+                var found = findMember(child, own, depth - 1);
+                if (found.isPresent()) {
+                    return found;
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static boolean holdsMember(Path dataDir) throws IOException {
+        var snapDir = dataDir.resolve("member/snap");
+        return hasWal(dataDir.resolve("member/wal")) || list(snapDir).contains(snapDir.resolve("db"));
+    }
+
+    private static boolean hasWal(Path walDir) throws IOException {
+        return list(walDir).stream().anyMatch(file -> file.toString().endsWith(".wal"));
+    }
+
+    /// Returns the sorted entries of a directory, or none if it does not exist.
+    private static List<Path> list(Path dir) throws IOException {
+        try (var entries = Files.list(dir)) {
+            return entries.sorted().toList();
+        } catch (NoSuchFileException _) {
+            return List.of();
+        }
+    }
+}

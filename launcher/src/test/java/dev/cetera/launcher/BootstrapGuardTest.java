@@ -1,0 +1,134 @@
+package dev.cetera.launcher;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.config.Config;
+import dev.cetera.testkit.LoopbackPorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class BootstrapGuardTest {
+    private static final String REFUSAL = "refusing to bootstrap an empty cluster";
+    private static final String OWN_DIR = "var/lib/cetera/default";
+
+    @TempDir
+    private Path root;
+
+    private Path write(String path, String text) throws IOException {
+        Files.createDirectories(root.resolve(path).getParent());
+        return Files.writeString(root.resolve(path), text);
+    }
+
+    private Config config(String... flags) {
+        return Config.ofFlags(Stream.concat(Stream.of("--data-dir=" + root.resolve(OWN_DIR)), Stream.of(flags))
+                .toArray(String[]::new));
+    }
+
+    private String refusalWithFile(String text, String... flags) throws IOException {
+        var file = write("etcd.yml", text.replace("ROOT", root.toString()));
+        return new BootstrapGuard(file.toString(), false, root).refusal(config(flags));
+    }
+
+    private String refusalOfService(String... flags) {
+        return new BootstrapGuard("", true, root).refusal(config(flags));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"data/member/wal/0.wal", "data/member/snap/db", "wal/0.wal"})
+    void aMemberOfTheIgnoredFilePreventsOnlyABootstrap(String memberFile) throws IOException {
+        var text = "data-dir: ROOT/data\nwal-dir: ROOT/wal\n";
+        assertThat(refusalWithFile(text)).isEmpty();
+
+        write(memberFile, "");
+
+        assertThat(refusalWithFile(text))
+                .contains(REFUSAL, "holds a member", "--config-file=" + root.resolve("etcd.yml"));
+        assertThat(refusalWithFile(text, "--initial-cluster-state=existing")).isEmpty();
+        write(OWN_DIR + "/member/wal/0.wal", "");
+        assertThat(refusalWithFile(text)).isEmpty();
+    }
+
+    @Test
+    void anIgnoredFileThatCannotBeCheckedPreventsABootstrapUnlessItIsMissing() throws IOException {
+        assertThat(refusalWithFile("name: s1")).contains(REFUSAL, "no absolute data-dir");
+        assertThat(refusalWithFile("data-dir: data")).contains(REFUSAL, "no absolute data-dir");
+        assertThat(refusalWithFile("data-dir: [")).contains(REFUSAL, "its file cannot be read");
+        assertThat(refusalWithFile("data-dir: ROOT/etcd.yml"))
+                .contains(REFUSAL, "directory of its file cannot be read");
+        assertThat(new BootstrapGuard(root.toString(), false, root).refusal(config()))
+                .contains(REFUSAL, "is a directory");
+        assertThat(new BootstrapGuard(root + "/missing.yml", false, root).refusal(config()))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "etc/default/cetera.rpmsave",
+                "var/lib/cetera/member/wal/0.wal",
+                "var/lib/cetera/s1/member/snap/db",
+                "var/lib/cetera/production/s1/member/wal/0.wal",
+                "etc/systemd/system/multi-user.target.wants/etcd.service"
+            })
+    void aTraceOfAnotherClusterPreventsOnlyABootstrapOfTheService(String file) throws IOException {
+        write("var/lib/cetera/lost+found/member/snap/db", "");
+        write("var/lib/cetera/backups/snapshot.db", "");
+        write(OWN_DIR + "/member/snap/db", "");
+        assertThat(refusalOfService()).isEmpty();
+
+        write(file, "");
+
+        assertThat(refusalOfService()).contains(REFUSAL, "CETERA_CHECK_HOST=false");
+        assertThat(new BootstrapGuard("", false, root).refusal(config())).isEmpty();
+        assertThat(refusalOfService("--initial-cluster-state=existing")).isEmpty();
+        assertThat(refusalOfService("--autopilot", "--join=http://127.0.0.1:1")).isEmpty();
+        write(OWN_DIR + "/member/wal/0.wal", "");
+        assertThat(refusalOfService()).isEmpty();
+    }
+
+    @Test
+    void theServiceMayBootstrapBesideEtcdOnAnotherPort() throws IOException {
+        write("etc/systemd/system/multi-user.target.wants/etcd.service", "");
+        assertThat(refusalOfService(
+                        "--listen-client-urls=http://localhost:2479", "--advertise-client-urls=http://localhost:2479"))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theProgramExitsWithoutAWalUnlessItLoadsTheFile(boolean autopilot) throws IOException {
+        var peerUrl = "http://127.0.0.1:" + LoopbackPorts.freePort();
+        var file = write("etcd.yml", """
+                data-dir: %s
+                listen-client-urls: http://127.0.0.1:0
+                advertise-client-urls: http://127.0.0.1:0
+                listen-peer-urls: %s
+                """.formatted(root.resolve("data"), peerUrl));
+        var environment = Map.of("ETCD_CONFIG_FILE", file.toString());
+        try (var program = new RunningProgram(List.of("--config-file=" + file), environment)) {
+            program.awaitOutput("ready to serve client requests");
+        }
+        var flags = new ArrayList<>(List.of(FakeMember.arguments(root.resolve(OWN_DIR))));
+        flags.addAll(List.of(
+                "--autopilot=" + autopilot,
+                "--listen-peer-urls=" + peerUrl,
+                "--initial-advertise-peer-urls=" + peerUrl,
+                "--heartbeat-interval=10",
+                "--election-timeout=100"));
+
+        try (var program = new RunningProgram(flags, environment)) {
+            program.awaitOutput(" C | etcdmain: " + REFUSAL);
+        }
+
+        assertThat(root.resolve(OWN_DIR + "/member/wal")).doesNotExist();
+    }
+}
