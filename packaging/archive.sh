@@ -198,6 +198,12 @@ build_archive() {
   cp "$tree/sbom.cdx.json" "$results/$name.cdx.json"
 }
 
+# Writes the script $3, which runs program $1 of the installed package as etcd release $2.
+write_forwarder() {
+  sed "s/@PROGRAM@/$1/g; s/@RELEASE@/$2/g" "$root/packaging/forwarder" >"$3"
+  chmod 755 "$3"
+}
+
 # Builds for each release an archive with the name and layout of etcd's, out of which installers copy single files.
 build_installer_archives() {
   local etcd_release patch directory program
@@ -206,7 +212,7 @@ build_installer_archives() {
     directory=etcd-v$patch-linux-$arch
     mkdir "$work/$directory"
     for program in etcd etcdctl etcdutl; do
-      sed "s/@PROGRAM@/$program/g; s/@RELEASE@/$etcd_release/g" "$root/packaging/forwarder" >"$work/$directory/$program"
+      write_forwarder "$program" "$etcd_release" "$work/$directory/$program"
     done
     reproducible_tar --mode=755 -C "$work" "$directory" | gzip -n >"$results/$directory.tar.gz"
   done

@@ -16,6 +16,8 @@ add_host_files() {
   mkdir -p "$target"/{usr/bin,usr/lib/cetera,usr/share/man/man1} "$doc"
   cp -R "$tree"/{bin,lib,runtime} "$target/usr/lib/cetera"
   sed -i '1c#!/bin/bash' "$target"/usr/lib/cetera/bin/*
+  # For use-cetera.conf. A new cluster gets a release that Debian's etcd can take over.
+  write_forwarder etcd 3.3 "$target/usr/lib/cetera/lib/etcd-forwarder"
   # The names of etcd stay out of /usr/bin, which leaves them to etcd-server and etcd-client.
   for program in cetera ceteractl; do
     ln -s "../lib/cetera/bin/$program" "$target/usr/bin/$program"
@@ -25,7 +27,7 @@ add_host_files() {
   install -D -m 644 -t "$target/$3" "$tree/share/zsh/site-functions/_ceteractl"
   install -D -m 644 -t "$target/usr/share/fish/vendor_completions.d" "$tree/share/fish/vendor_completions.d/ceteractl.fish"
   install -D -m 644 -t "$target/$2" "$files"/cetera{,-backup}.service
-  install -D -m 644 -t "$target/usr/share/cetera" "$files/replace-etcd.conf" "$tree/cetera.conf.yml" "$tree/sbom.cdx.json"
+  install -D -m 644 -t "$target/usr/share/cetera" "$files"/{use-cetera,replace-etcd}.conf "$tree/cetera.conf.yml" "$tree/sbom.cdx.json"
   cp -R "$tree/share/monitoring" "$target/usr/share/cetera"
   install -D -m 644 "$files/default" "$target/etc/default/cetera"
   install -D -m 644 "$files/backup-default" "$target/etc/default/cetera-backup"
