@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// The RPM under `dnf`, and the launchers that installers copy.
+/// The RPM under `dnf` and systemd, and the launchers that installers copy.
 @Tag("interop")
 @Tag("release")
 class RpmInteropTest {
@@ -62,18 +62,55 @@ class RpmInteropTest {
         assertThat(sandbox.run("rpm --query --requires cetera").lines().filter(line -> line.startsWith("lib")))
                 .isNotEmpty()
                 .allMatch(line -> line.matches("lib(c|dl|m|pthread|rt|z|gcc_s|stdc\\+\\+)\\.so.*"));
-        var member = sandbox.start(DebianInteropTest.START_UNIT, "cetera");
-        sandbox.awaitHealthy(member, READY_URL);
-        assertThat(Files.readString(Path.of("/proc/" + member.server().pid() + "/maps")))
-                .contains("launcher.aot");
+        var service = new Service(sandbox, "cetera");
+        service.restart();
+        assertThat(sandbox.run("cat /proc/$1/maps", service.pid())).contains("launcher.aot");
         sandbox.run("ceteractl put key value");
-        member.terminate();
 
         assertThat(sandbox.run("dnf --assumeyes remove cetera >&2; find /etc /usr -maxdepth 5 -name 'cetera*'"))
                 .isEmpty();
         installOrUpgrade(sandbox);
-        sandbox.awaitHealthy(sandbox.start(DebianInteropTest.START_UNIT, "cetera"), READY_URL);
+        service.restart();
         assertThat(sandbox.run("ceteractl get key")).isEqualTo("key\nvalue");
+    }
+
+    @Test
+    void unitsRefuseToStartUntilTheirSavedSettingsAreBack() throws Exception {
+        var sandbox = newSandbox();
+        installOrUpgrade(sandbox);
+        sandbox.run("""
+                install -d -o cetera /srv/data
+                mkdir /etc/systemd/system/cetera.service.d
+                printf '[Service]\\nReadWritePaths=/srv/data\\n' >/etc/systemd/system/cetera.service.d/data.conf
+                echo ETCD_DATA_DIR=/srv/data >>/etc/default/cetera
+                echo BACKUP_ARGS=--retention=1h >>/etc/default/cetera-backup
+                """);
+        var member = new Service(sandbox, "cetera");
+        var recorder = new Service(sandbox, "cetera-backup");
+        member.restart();
+        sandbox.run("ceteractl put key value; dnf --assumeyes remove cetera");
+        installOrUpgrade(sandbox);
+
+        assertThat(member.failToStart()).contains(DebianInteropTest.REFUSAL, "move it back to /etc/default/cetera.");
+        sandbox.run("mv /etc/default/cetera{.rpmsave,}");
+        member.restart();
+        assertThat(sandbox.run("ceteractl get key")).isEqualTo("key\nvalue");
+
+        assertThat(recorder.failToStart()).contains("move it back to /etc/default/cetera-backup");
+        assertThat(sandbox.run("ls /var/lib/cetera-backup; mv /etc/default/cetera-backup{.rpmsave,}"))
+                .isEmpty();
+        recorder.restart();
+    }
+
+    @Test
+    void dropInRunsTheForwarderOfTheRpm() throws Exception {
+        var sandbox = newSandbox();
+        installOrUpgrade(sandbox);
+        sandbox.run("rm -rf /var/lib/etcd/*; systemctl start etcd; etcdctl put key value");
+
+        assertThat(new Manual(sandbox).move("/usr/bin/etcd")).isEqualTo("Cetera");
+
+        assertThat(sandbox.run("etcdctl get key")).isEqualTo("key\nvalue");
     }
 
     @Test
@@ -129,7 +166,7 @@ class RpmInteropTest {
     }
 
     private Sandbox newSandbox() throws Exception {
-        var sandbox = scope.closing(new Sandbox(scope.directory()));
+        var sandbox = scope.closing(Sandbox.withSystemd(scope.directory()));
         sandbox.run(RECORD_BASE_SYSTEM);
         return sandbox;
     }

@@ -32,16 +32,46 @@ final class Sandbox implements AutoCloseable {
             done
             ln -s /proc/self/fd dev/fd
             mount -t proc proc proc
-            mount --rbind /sys sys
             mkdir -p packages shared old
             mount --bind -o ro "$packages" packages
             mount --bind "$shared" shared
+            ip link set lo up
+            """;
+    private static final String CHANGE_ROOT = """
             pivot_root . old
             umount --lazy /old
-            ip link set lo up
-            echo ready
-            read -r
             """;
+    private static final String WAIT_SCRIPT =
+            SETUP_SCRIPT + "mount --rbind /sys sys\n" + CHANGE_ROOT + "echo ready; read -r";
+
+    /// Makes systemd process 1, in the control group `$GROUP`. None of this machine's services is enabled, and the
+    /// kernel's settings are read-only.
+    private static final String BOOT_SCRIPT = SETUP_SCRIPT + """
+            mount --bind -o ro proc/sys proc/sys
+            mount -t sysfs -o ro sysfs sys
+            mount --bind "$GROUP" sys/fs/cgroup
+            echo 0 >"$GROUP/cgroup.procs"
+            """ + CHANGE_ROOT + """
+            rm -rf {/etc,/lib}/systemd/system/*.wants {/etc,/lib}/systemd/system-generators /usr/sbin/policy-rc.d
+            printf '%s\\n' [Unit] Wants=systemd-journald.service >/etc/systemd/system/sandbox.target
+            echo ready
+            exec unshare --cgroup setpriv --bounding-set=-sys_boot,-sys_module,-sys_time \
+              env -i container=other /lib/systemd/systemd --unit=sandbox.target >&2
+            """;
+
+    /// Runs its arguments with a new control group, until its standard input ends.
+    private static final String GROUP_SCRIPT = """
+            set -eu
+            export GROUP=$(findmnt --noheadings --types cgroup2 --output TARGET | sed -n 1p)/cetera-test-$$
+            mkdir "$GROUP"
+            "$@" &
+            exec >&-
+            read -r || true
+            kill -KILL $! || true
+            while grep -q 'populated 1' "$GROUP/cgroup.events"; do sleep 0.1; done
+            find "$GROUP" -depth -type d -delete
+            """;
+
     private static final String PATH = "PATH=/usr/sbin:/usr/bin:/sbin:/bin";
 
     private final Path directory;
@@ -49,13 +79,19 @@ final class Sandbox implements AutoCloseable {
     private final long initPid;
     private final List<Job> jobs = new ArrayList<>();
 
+    /// Creates a sandbox without a service manager.
     Sandbox(Path directory) throws IOException, InterruptedException {
+        this(directory, List.of(), WAIT_SCRIPT);
+    }
+
+    private Sandbox(Path directory, List<String> wrapper, String script) throws IOException, InterruptedException {
         this.directory = directory;
         Files.createDirectory(directory.resolve("layers"));
         var errorFile = directory.resolve("sandbox.err");
-        var command =
-                new ArrayList<>(List.of("unshare --mount --pid --net --uts --ipc --fork --kill-child".split(" ")));
-        command.addAll(List.of("env", "-i", PATH, "bash", "-c", SETUP_SCRIPT, "sandbox", directory.toString()));
+        var command = new ArrayList<>(List.of("env", "-i", PATH));
+        command.addAll(wrapper);
+        command.addAll(List.of("unshare --mount --pid --net --uts --ipc --fork --kill-child".split(" ")));
+        command.addAll(List.of("bash", "-c", script, "sandbox", directory.toString()));
         command.addAll(List.of(
                 Packages.directory().toString(),
                 Program.repository().toString(),
@@ -67,7 +103,21 @@ final class Sandbox implements AutoCloseable {
         if (!"ready".equals(namespaceHolder.inputReader().readLine())) {
             throw new IOException("cannot create the sandbox, which needs root: " + Files.readString(errorFile));
         }
-        initPid = namespaceHolder.children().findFirst().orElseThrow().pid();
+        var unshare = wrapper.isEmpty()
+                ? namespaceHolder.toHandle()
+                : namespaceHolder.children().findFirst().orElseThrow();
+        initPid = unshare.children().findFirst().orElseThrow().pid();
+    }
+
+    /// Creates a sandbox in which systemd runs, with the journal as its only service. Needs cgroup v2.
+    static Sandbox withSystemd(Path directory) throws IOException, InterruptedException {
+        var sandbox = new Sandbox(directory, List.of("bash", "-c", GROUP_SCRIPT, "group"), BOOT_SCRIPT);
+        var boot = "timeout 60 sh -c 'until systemctl is-active --quiet systemd-journald; do sleep 0.1; done'";
+        if (sandbox.start(boot).exitCode() != 0) {
+            sandbox.close();
+            throw new IOException("systemd has not started: " + Files.readString(directory.resolve("sandbox.err")));
+        }
+        return sandbox;
     }
 
     /// Starts a bash script as root, with an empty environment. The first command that fails ends it.
