@@ -13,6 +13,8 @@ import (
 // laterRequests is the number of requests of each kind with which the first is compared.
 const laterRequests = 5
 
+const pageSize = 500
+
 // kind is one kind of request.
 type kind struct {
 	name string

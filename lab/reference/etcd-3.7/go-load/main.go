@@ -16,14 +16,11 @@
 //	steady RATE MILLIS        writes at a fixed rate per second, through one client that has all endpoints
 //	compact                   compacts the history up to the previous compact command, as kube-apiserver does, and
 //	                          waits until the first endpoint has removed it
-//	nodes N                   adds the objects of Kubernetes nodes until there are N
-//	kubernetes MILLIS         sends the traffic of these nodes
 //	objects N                 creates the N Lease objects that overwrite and update write, beside one watcher
 //	overwrite CLIENTS COUNT   puts them in random order
 //	update CLIENTS COUNT      the same by a transaction on the last revision; the watcher gets previous values
-//	fill N                    writes the N keys that list and list-keys read
-//	KIND CLIENTS BYTES MILLIS repeats one of list, list-keys, hash, read, write, renew, lock and reconnect; BYTES is
-//	                          the size of the value of read and write
+//	KIND CLIENTS BYTES MILLIS repeats one of read, write, renew, lock and reconnect; BYTES is the size of the value
+//	                          of read and write
 //
 // After each it prints the number of operations, the elapsed seconds and the 99th percentile of the latency in
 // milliseconds. The first failure goes to standard error and ends the program with exit code 1.
@@ -53,7 +50,6 @@ type generator struct {
 	connections []*clientv3.Client
 	balanced    *clientv3.Client
 	keys        keySpace
-	cluster     kubernetes
 	leases      nodeLeases
 	compactor   compactor
 }
@@ -116,14 +112,8 @@ func (g *generator) run(line string, results *recorder) error {
 		return g.leases.create(g.connections, args[0], results)
 	case (name == "overwrite" || name == "update") && len(args) == 2 && args[1] > 0:
 		return g.leases.write(g.connections, args[0], args[1], name == "update", results)
-	case name == "fill" && len(args) == 1:
-		return fill(g.connections[0], args[0])
 	case len(args) == 3:
 		return g.work(name, args[0], args[1], args[2], results)
-	case name == "nodes" && len(args) == 1:
-		return g.cluster.grow(g.connections, args[0], results)
-	case name == "kubernetes" && len(args) == 1:
-		return g.cluster.run(g.connections, millis(args[0]), results)
 	}
 	return fmt.Errorf("unknown command or wrong number of arguments")
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 )
 
 const (
+	leasePrefix = "/registry/leases/"
 	objectBytes = 1000
 
 	// A large store is created with small values in transactions, which saves minutes and gives the same index.
@@ -20,6 +22,30 @@ const (
 	// inFlight replaces the revision of an object while it is written.
 	inFlight = -1
 )
+
+var payload = strings.Repeat("x", objectBytes)
+
+// object is a key that is written as kube-apiserver writes it: by a transaction on its last revision.
+type object struct {
+	key      string
+	revision int64
+}
+
+func (o *object) update(ctx context.Context, client *clientv3.Client) error {
+	response, err := client.Txn(ctx).
+		If(clientv3.Compare(clientv3.ModRevision(o.key), "=", o.revision)).
+		Then(clientv3.OpPut(o.key, payload)).
+		Else(clientv3.OpGet(o.key)).
+		Commit()
+	if err != nil {
+		return err
+	}
+	if !response.Succeeded {
+		return fmt.Errorf("%s is not at revision %d", o.key, o.revision)
+	}
+	o.revision = response.Header.Revision
+	return nil
+}
 
 // nodeLeases are the Lease objects of Kubernetes nodes, which are written in random order.
 type nodeLeases struct {
@@ -85,12 +111,12 @@ func (n *nodeLeases) writeOne(ctx context.Context, client *clientv3.Client, comp
 		number = rand.IntN(len(n.revisions))
 		revision = n.revisions[number].Swap(inFlight)
 	}
-	target := object{key: leaseKey(number), size: objectBytes, revision: revision}
+	target := object{key: leaseKey(number), revision: revision}
 	defer func() { n.revisions[number].Store(target.revision) }()
 	if compare {
 		return target.update(ctx, client)
 	}
-	response, err := client.Put(ctx, target.key, payload[:target.size])
+	response, err := client.Put(ctx, target.key, payload)
 	if err == nil {
 		target.revision = response.Header.Revision
 	}

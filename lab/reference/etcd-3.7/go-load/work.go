@@ -3,8 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
-	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -12,27 +10,7 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 )
 
-const (
-	filledPrefix     = "/registry/configmaps/"
-	filledValueBytes = 500
-	putsPerTxn       = 125
-	sizedKeys        = 500
-)
-
-// fill writes count keys under filledPrefix. The order is random, so that neighbouring keys lie on different pages.
-func fill(client *clientv3.Client, count int) error {
-	content := strings.Repeat("f", filledValueBytes)
-	for numbers := range slices.Chunk(rand.Perm(count), putsPerTxn) {
-		puts := make([]clientv3.Op, len(numbers))
-		for i, number := range numbers {
-			puts[i] = clientv3.OpPut(fmt.Sprintf("%steam-%02d/map-%07d", filledPrefix, number%100, number), content)
-		}
-		if _, err := client.Txn(context.Background()).Then(puts...).Commit(); err != nil {
-			return err
-		}
-	}
-	return nil
-}
+const sizedKeys = 500
 
 // work prepares a kind of work, and then repeats it through the client that has all endpoints.
 func (g *generator) work(kind string, clients, size, durationMillis int, results *recorder) error {
@@ -54,10 +32,6 @@ func (g *generator) prepare(
 	ctx context.Context, client *clientv3.Client, kind string, clients int, content string,
 ) (operation, error) {
 	switch kind {
-	case "list":
-		return read(filledPrefix, clientv3.WithPrefix()), nil
-	case "list-keys":
-		return read(filledPrefix, clientv3.WithPrefix(), clientv3.WithKeysOnly()), nil
 	case "read":
 		_, err := client.Put(ctx, "sized", content)
 		return read("sized"), err
@@ -65,11 +39,6 @@ func (g *generator) prepare(
 		var count atomic.Int64
 		return func(ctx context.Context, client *clientv3.Client) error {
 			_, err := client.Put(ctx, fmt.Sprintf("sized/%d", count.Add(1)%sizedKeys), content)
-			return err
-		}, nil
-	case "hash":
-		return func(ctx context.Context, client *clientv3.Client) error {
-			_, err := client.HashKV(ctx, g.endpoints[0], 0)
 			return err
 		}, nil
 	case "renew":
@@ -86,9 +55,9 @@ func (g *generator) prepare(
 	return nil, fmt.Errorf("unknown command")
 }
 
-func read(key string, options ...clientv3.OpOption) operation {
+func read(key string) operation {
 	return func(ctx context.Context, client *clientv3.Client) error {
-		response, err := client.Get(ctx, key, options...)
+		response, err := client.Get(ctx, key)
 		if err == nil && len(response.Kvs) == 0 {
 			return fmt.Errorf("key %s is missing", key)
 		}

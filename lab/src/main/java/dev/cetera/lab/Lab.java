@@ -6,8 +6,6 @@ import dev.cetera.lab.compare.CompareCommand;
 import dev.cetera.lab.differential.DifferentialCommand;
 import dev.cetera.lab.failover.FailoverCommand;
 import dev.cetera.lab.fuzz.FuzzCommand;
-import dev.cetera.lab.load.BackupLag;
-import dev.cetera.lab.load.Capacity;
 import dev.cetera.lab.load.CatchUp;
 import dev.cetera.lab.load.Footprint;
 import dev.cetera.lab.load.Pauses;
@@ -24,9 +22,7 @@ import picocli.CommandLine.Command;
         mixinStandardHelpOptions = true,
         version = "Cetera lab 0.1.0",
         subcommands = {
-            BackupLag.class,
             CampaignCommand.class,
-            Capacity.class,
             CatchUp.class,
             ClientsCommand.class,
             CompareCommand.class,

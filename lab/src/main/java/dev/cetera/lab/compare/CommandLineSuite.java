@@ -6,25 +6,18 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// Measures single commands: of etcdctl 3.7 on etcd, and of each build's own command line on Cetera. Stateless.
+/// Measures `endpoint health`: of etcdctl 3.7 on etcd, and of each build's own command line on Cetera. Stateless.
 final class CommandLineSuite {
     private static final int COMMANDS = 5;
 
     private CommandLineSuite() {}
 
     static void measure(Run run) throws IOException, InterruptedException {
-        var get = prepare(run, "get", "key");
-        for (long i = 0; i < run.scaled(COMMANDS); i++) {
-            run.record("one get, s", timeCommand(get));
-        }
-    }
-
-    static void measureHealth(Run run) throws IOException, InterruptedException {
         var health = prepare(run, "endpoint", "health");
         long commands = run.scaled(COMMANDS);
         long cpuBefore = ProcessFigures.endedChildrenCpuNanos();
         for (long i = 0; i < commands; i++) {
-            timeCommand(health);
+            execute(health);
         }
         double cpuSeconds = (ProcessFigures.endedChildrenCpuNanos() - cpuBefore) / 1e9;
         run.record("endpoint health, CPU in s", cpuSeconds / (double) commands);
@@ -50,17 +43,15 @@ final class CommandLineSuite {
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.INHERIT);
         builder.environment().putAll(program.environment());
-        timeCommand(builder);
+        execute(builder);
         run.idle(1_000);
         return builder;
     }
 
-    private static double timeCommand(ProcessBuilder builder) throws IOException, InterruptedException {
-        long start = System.nanoTime();
+    private static void execute(ProcessBuilder builder) throws IOException, InterruptedException {
         int exitCode = builder.start().waitFor();
         if (exitCode != 0) {
             throw new IOException(builder.command().getFirst() + " exited with code " + exitCode);
         }
-        return (System.nanoTime() - start) / 1e9;
     }
 }

@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
         name = "compare",
         sortOptions = false,
         usageHelpWidth = 110,
-        description = "Measures the steady state, startup, puts and gets, large requests, a delayed network, TLS,"
+        description = "Measures the steady state, startup, puts and gets, a delayed network,"
                 + " Kubernetes and the command line, with load from"
                 + " etcd's Go client. Prints medians and ranges as a Markdown table.",
         mixinStandardHelpOptions = true)

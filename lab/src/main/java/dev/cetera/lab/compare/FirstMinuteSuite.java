@@ -8,8 +8,6 @@ final class FirstMinuteSuite {
     private static final int LIGHT_PUTS = 1_500;
     private static final int LIGHT_PUTS_PER_SECOND = 300;
     private static final int IDLE_MILLIS = 15_000;
-    private static final int BURST_CLIENTS = 500;
-    private static final int BURST_REQUESTS = 50_000;
 
     private FirstMinuteSuite() {}
 
@@ -33,19 +31,5 @@ final class FirstMinuteSuite {
         run.idle(IDLE_MILLIS);
         run.record("CPU to start and idle for 15 s, s", Run.cpuSeconds(run.cluster()));
         run.record("anonymous memory after 15 idle seconds, MB", run.unreclaimableMegabytes());
-    }
-
-    static void measureSaturation(Run run) throws IOException {
-        long requests = run.scaled(BURST_REQUESTS);
-        try (var load = new GoLoad(run.cluster())) {
-            var first = load.run("arrive", CONNECTIONS, BURST_CLIENTS, requests, 0);
-            run.record("first 50,000 puts, per second", first.perSecond());
-            load.run("put", BURST_CLIENTS, 2 * requests, 0);
-            var puts = load.run("put", BURST_CLIENTS, requests, 0);
-            run.record("puts 150,001 to 200,000, per second", puts.perSecond());
-            load.run("get", BURST_CLIENTS, requests, 0);
-            var gets = load.run("get", BURST_CLIENTS, requests, 0);
-            run.record("gets 50,001 to 100,000, per second", gets.perSecond());
-        }
     }
 }

@@ -6,7 +6,6 @@ import java.io.IOException;
 final class KeyValueSuite {
     private static final int CLIENTS = 1_000;
     private static final int CONNECTIONS = 100;
-    private static final int FIRST_CONNECTIONS = 65;
 
     /// The requests in one point of the plot, and in one figure.
     private static final int INTERVAL = 50_000;
@@ -16,13 +15,7 @@ final class KeyValueSuite {
 
     private KeyValueSuite() {}
 
-    static void measureStart(Run run) throws IOException, InterruptedException {
-        try (var load = new GoLoad(run.cluster())) {
-            measureFirstRequests(run, load);
-        }
-    }
-
-    static void measureAll(Run run) throws IOException, InterruptedException {
+    static void measure(Run run) throws IOException, InterruptedException {
         try (var load = new GoLoad(run.cluster())) {
             measureFirstRequests(run, load);
             for (int interval = 2; interval < PUT_INTERVALS; interval++) {
@@ -52,11 +45,7 @@ final class KeyValueSuite {
         run.record(
                 "first request of a kind, most ms above a later one",
                 load.run("first").p99Millis());
-        var connections = load.run("connect", FIRST_CONNECTIONS);
-        if (run.cluster().tls() != null) {
-            run.record("CPU for the first 65 connections, s", connections.cpuSeconds());
-        }
-        load.run("connect", CONNECTIONS - FIRST_CONNECTIONS);
+        load.run("connect", CONNECTIONS);
         var puts = put(run, load, 1);
         run.record("puts 1 to 50,000, per second", puts.perSecond());
         run.record("puts 1 to 50,000, p99 in ms", puts.p99Millis());

@@ -14,7 +14,6 @@ final class StartSuite {
     private static final int BEFORE_RESTARTS_MILLIS = 15_000;
     private static final int BEFORE_STOP_MILLIS = 1_000;
     private static final int ONE_RESTART_MILLIS = 20_000;
-    private static final int IDLE_MILLIS = 120_000;
 
     /// The time from one member's stop to the next one's.
     private static final int RESTART_MILLIS = 12_000;
@@ -23,11 +22,6 @@ final class StartSuite {
 
     static void timeUntilServing(Run run) {
         run.record("time until a new cluster serves, s", run.startSeconds());
-    }
-
-    static void measureIdleMemory(Run run) throws IOException, InterruptedException {
-        run.idle(IDLE_MILLIS);
-        run.record("anonymous memory after two idle minutes, MB", run.unreclaimableMegabytes());
     }
 
     /// Restarts a follower under load. Its peers are etcd, which leaves it most of the machine, as a host of its

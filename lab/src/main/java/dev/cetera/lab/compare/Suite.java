@@ -10,28 +10,17 @@ enum Suite {
     COMPILED("3 members, TLS, steady state", 3, Links.MUTUAL_TLS, CompiledSuite::measure),
     LIGHT("1 member, 100 puts a second", 1, Links.PLAINTEXT, CompiledSuite::measureLightLoad),
     STEADY("3 members, TLS", 3, Links.MUTUAL_TLS, SteadySuite::measure),
-    ONE("1 member", 1, Links.PLAINTEXT, KeyValueSuite::measureAll),
-    THREE("3 members", 3, Links.PLAINTEXT, KeyValueSuite::measureAll),
-    ONE_COLD("1 member", 1, Links.PLAINTEXT, KeyValueSuite::measureStart),
-    THREE_COLD("3 members", 3, Links.PLAINTEXT, KeyValueSuite::measureStart),
+    THREE("3 members", 3, Links.PLAINTEXT, KeyValueSuite::measure),
     SERIAL("3 members, 200,000 keys", 3, Links.PLAINTEXT, SerialSuite::measureSmallStore),
     SERIAL_LARGE("1 member, 3 million keys, heap of 512 MiB", 1, Links.PLAINTEXT, SerialSuite::measureLargeStore),
-    WORK("1 member", 1, Links.PLAINTEXT, WorkSuite::measureLocal),
-    DELAYED("3 members, 20 ms apart", 3, Links.DELAYED, WorkSuite::measureRemote),
+    DELAYED("3 members, 20 ms apart", 3, Links.DELAYED, DelayedSuite::measure),
     RESTARTS("3 members", 3, Links.PLAINTEXT, StartSuite::measureRestarts),
     ONE_RESTART("Restart of 1 of 3 members", 3, Links.PLAINTEXT, StartSuite::measureOneRestart),
     FIRST_TLS("3 members, TLS", 3, Links.MUTUAL_TLS, FirstMinuteSuite::measureLightLoad),
     FIRST_IDLE("1 member", 1, Links.PLAINTEXT, FirstMinuteSuite::measureIdle),
-    FIRST_PUTS("1 member, 12 connections", 1, Links.PLAINTEXT, FirstMinuteSuite::measureSaturation),
     LEASES("3 members, TLS, half a core each", 3, Links.MUTUAL_TLS, LeaseSuite::measure),
-    IDLE("1 member", 1, Links.PLAINTEXT, StartSuite::measureIdleMemory),
-    ONE_TLS("1 member, TLS", 1, Links.MUTUAL_TLS, KeyValueSuite::measureStart),
-    THREE_TLS("3 members, TLS", 3, Links.MUTUAL_TLS, KeyValueSuite::measureStart),
-    NODES("Kubernetes traffic, TLS", 1, Links.MUTUAL_TLS, NodesSuite::measure),
     APISERVER("kube-apiserver, TLS", 1, Links.MUTUAL_TLS, ApiServerSuite::measure),
-    CLI("Command line", 1, Links.PLAINTEXT, CommandLineSuite::measure),
-    CLI_TLS("Command line, TLS", 1, Links.MUTUAL_TLS, CommandLineSuite::measure),
-    HEALTH_TLS("Command line, TLS", 1, Links.MUTUAL_TLS, CommandLineSuite::measureHealth);
+    HEALTH_TLS("Command line, TLS", 1, Links.MUTUAL_TLS, CommandLineSuite::measure);
 
     enum Links {
         PLAINTEXT,
@@ -61,7 +50,7 @@ enum Suite {
     /// Returns whether all servers run at once. That suits a long load which leaves the cores mostly idle: a change in
     /// the machine's speed then affects them alike.
     boolean runsServersTogether() {
-        return this == APISERVER || this == IDLE || this == LIGHT;
+        return this == APISERVER || this == LIGHT;
     }
 
     /// Returns whether the cluster starts with another program than the measured one.
@@ -69,9 +58,9 @@ enum Suite {
         return this == LEASES || this == ONE_RESTART;
     }
 
-    /// Returns the suites that together take every measurement once, except the one that needs root.
+    /// Returns all suites except the one that needs root.
     static List<Suite> all() {
-        return List.copyOf(EnumSet.complementOf(EnumSet.of(ONE_COLD, THREE_COLD, LEASES)));
+        return List.copyOf(EnumSet.complementOf(EnumSet.of(LEASES)));
     }
 
     /// Returns the name used on the command line.

@@ -13,6 +13,7 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -117,15 +118,21 @@ final class Mix {
             misses.forEach(goal -> missed(program, kind, goal));
         }
 
+        /// Returns a program that sizes its heap as in a container of 1 GiB. Go etcd ignores the variable.
+        private static Program withContainerMemory(Program program) {
+            var variable = "CETERA_JAVA_OPTS";
+            var inherited = Objects.requireNonNullElse(System.getenv(variable), "");
+            return program.withEnvironment(
+                    Map.of(variable, program.environment().getOrDefault(variable, inherited) + " -XX:MaxRAM=1g"));
+        }
+
         /// Starts all members for the first load, and later those that have ended.
         private void startMembers() throws IOException, InterruptedException {
             var down = cluster.members().stream()
                     .filter(member -> !member.isAlive())
                     .toList();
             for (var member : down) {
-                member.launch(
-                        new CapacityOptions().withMemory(program),
-                        "--quota-backend-bytes=" + ((long) options.quotaMib << 20));
+                member.launch(withContainerMemory(program), "--quota-backend-bytes=" + ((long) options.quotaMib << 20));
             }
             if (!down.isEmpty()) {
                 down.forEach(member -> member.awaitHealthy(Cluster.WAIT_TIMEOUT));

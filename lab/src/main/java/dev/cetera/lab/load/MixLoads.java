@@ -1,6 +1,7 @@
 package dev.cetera.lab.load;
 
 import com.google.protobuf.ByteString;
+import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
@@ -223,17 +224,31 @@ final class MixLoads implements AutoCloseable {
 
     /// A deletion can outlast the request timeout, and the reads that follow it then time out too.
     private void awaitDeleted(Kind kind, Stopwatch.Step deletion) throws IOException, InterruptedException {
-        boolean isApplied = DeletionLoads.finishesInTime(deletion);
+        boolean isApplied = finishesInTime(deletion);
         long start = System.nanoTime();
         while (!isApplied) {
             if (System.nanoTime() - start > TIMEOUT.toNanos()) {
                 throw new IllegalStateException("the deletion is not applied");
             }
-            isApplied = DeletionLoads.finishesInTime(() -> {
+            isApplied = finishesInTime(() -> {
                 if (count(kind) > 0) {
                     throw new IOException("the deletion was dropped");
                 }
             });
+        }
+    }
+
+    /// Returns false if the server's request timeout ended the step.
+    private static boolean finishesInTime(Stopwatch.Step step) throws IOException, InterruptedException {
+        try {
+            step.run();
+            return true;
+        } catch (StatusRuntimeException e) {
+            var text = String.valueOf(e.getStatus().getDescription());
+            if (!text.startsWith(Refusal.TIMED_OUT.text()) && !text.equals("context deadline exceeded")) {
+                throw e;
+            }
+            return false;
         }
     }
 

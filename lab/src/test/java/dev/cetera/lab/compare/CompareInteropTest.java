@@ -25,19 +25,14 @@ class CompareInteropTest {
                         "one-restart",
                         "compiled",
                         "light",
-                        "idle",
                         "steady",
-                        "one",
+                        "three",
                         "serial",
                         "serial-large",
-                        "work",
                         "delayed",
-                        "nodes",
                         "apiserver",
-                        "cli-tls",
                         "first-tls",
                         "first-idle",
-                        "first-puts",
                         "health-tls",
                         "--rounds=1",
                         "--scale=0.01",
@@ -45,8 +40,8 @@ class CompareInteropTest {
 
         assertThat(code).isZero();
         assertThat(out.toString().lines().skip(2))
-                .hasSize(120)
+                .hasSize(109)
                 .allMatch(row -> row.matches("\\| [^|]+ \\| [\\d,.]+ \\| - \\|"))
-                .anyMatch(row -> row.matches("\\| 1 member: gets per second, after 50,000 \\| [1-9].*"));
+                .anyMatch(row -> row.matches("\\| 3 members: gets per second, after 50,000 \\| [1-9].*"));
     }
 }
