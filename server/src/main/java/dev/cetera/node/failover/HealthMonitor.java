@@ -194,11 +194,10 @@ final class HealthMonitor {
         return List.copyOf(stalled);
     }
 
-    /// Behind a backlog, a read of etcd waits for three to five syncs.
     private Reliability reliability() {
-        if (wal.overdueSyncs.isSaturated(3) || backend.staysFull()) {
+        if (wal.overdueSyncs.isSaturated(thresholds.overloadedSync()) || backend.staysFull()) {
             return Reliability.OVERLOADED;
-        } else if (wal.overdueSyncs.isSaturated(5)) {
+        } else if (wal.overdueSyncs.isSaturated(thresholds.backloggedSync())) {
             return Reliability.BACKLOGGED;
         }
         return wal.overdueSyncs.isLasting() || backend.isTooSlow() ? Reliability.UNRELIABLE : Reliability.RELIABLE;

@@ -97,13 +97,24 @@ final class HealthRules {
         int voters = followers.size() + 1;
         boolean hasSpareLink = voters - cuts > voters / 2 + 1;
         var reporting = followers.stream().filter(leader.connected()::contains).toList();
-        return reporting.stream().filter(id -> id != cluster.self).noneMatch(id -> {
-            var report = cluster.reports.get(id);
-            if (report != null && report.reaches(id, reporting)) {
-                // It can succeed the leader. A handover needs its links to the learners too.
-                return report.canLead() && hasSpareLink && report.reaches(id, cluster.cutLearners);
-            }
-            return id > cluster.self; // it is withdrawn instead
-        });
+        var others = reporting.stream().filter(id -> id != cluster.self).toList();
+        boolean hasSuccessor = hasSpareLink && others.stream().anyMatch(id -> canSucceedLeader(cluster, id, reporting));
+        boolean isOtherWithdrawn =
+                others.stream().anyMatch(id -> id > cluster.self && !reachesAll(cluster, id, reporting));
+        return !hasSuccessor && !isOtherWithdrawn;
+    }
+
+    /// A handover needs the follower's links to the learners too.
+    private static boolean canSucceedLeader(Cluster cluster, long follower, List<Long> followers) {
+        var report = cluster.reports.get(follower);
+        return report != null
+                && report.canLead()
+                && report.reaches(follower, followers)
+                && report.reaches(follower, cluster.cutLearners);
+    }
+
+    private static boolean reachesAll(Cluster cluster, long follower, List<Long> followers) {
+        var report = cluster.reports.get(follower);
+        return report != null && report.reaches(follower, followers);
     }
 }

@@ -56,8 +56,8 @@ final class OverdueSyncs {
         return count >= 2 && totalTicks >= thresholds.hung();
     }
 
-    /// Returns whether the disk is also never idle, and so many of its syncs exceed the request timeout.
-    boolean isSaturated(int syncs) {
-        return isLasting() && busyTicks >= thresholds.hung() && syncs * lastSyncTicks > thresholds.hung();
+    /// Returns whether the disk is also never idle, and its last sync took more than `syncLimitTicks`.
+    boolean isSaturated(int syncLimitTicks) {
+        return isLasting() && busyTicks >= thresholds.hung() && lastSyncTicks > syncLimitTicks;
     }
 }

@@ -53,4 +53,15 @@ record Thresholds(
                 hung,
                 4 * hung);
     }
+
+    /// Returns the duration of a sync above which a read of etcd can time out. Behind a backlog, it waits for
+    /// three to five syncs.
+    int backloggedSync() {
+        return hung / 5;
+    }
+
+    /// Returns the duration of a sync above which such a read always times out.
+    int overloadedSync() {
+        return hung / 3;
+    }
 }

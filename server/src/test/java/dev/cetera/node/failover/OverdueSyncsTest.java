@@ -44,11 +44,13 @@ class OverdueSyncsTest {
         "60, 40, false"
     })
     void onlyLongSyncsWithoutAPauseSaturateADisk(int syncTicks, int pauseTicks, boolean isSaturated) {
-        var syncs = new OverdueSyncs(10, new Thresholds(100, 2, 6, 4, 8, 10, 50, 100, 70, 280));
+        var thresholds = new Thresholds(100, 2, 6, 4, 8, 10, 50, 100, 70, 280);
+        var syncs = new OverdueSyncs(10, thresholds);
         for (int tick = 0; tick < 400; tick++) {
             int period = syncTicks + pauseTicks;
             syncs.tick(tick % period < syncTicks, tick % period == syncTicks % period);
-            assertThat(syncs.isSaturated(3) && tick >= 200).isEqualTo(isSaturated && tick >= 200);
+            assertThat(syncs.isSaturated(thresholds.overloadedSync()) && tick >= 200)
+                    .isEqualTo(isSaturated && tick >= 200);
         }
     }
 }
