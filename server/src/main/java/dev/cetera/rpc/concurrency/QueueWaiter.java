@@ -33,13 +33,13 @@ final class QueueWaiter {
     /// The parameters of an acquisition.
     ///
     /// @param lease the lease that the key is attached to
-    /// @param ownsLease whether the client supplied the lease, in which case it may have called before and may
+    /// @param isClientLease whether the client supplied the lease, in which case it may have called before and may
     ///     retry
     /// @param keyDeletedError the error to report if the key is deleted during the wait
     record AcquireRequest(
             ByteString name,
             long lease,
-            boolean ownsLease,
+            boolean isClientLease,
             ByteString value,
             ExistingValuePolicy existingValuePolicy,
             String keyDeletedError) {
@@ -175,7 +175,7 @@ final class QueueWaiter {
                 ? writeHeader.getRevision()
                 : response.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
         boolean isOwner = isOwner(response.getResponses(1).getResponseRange());
-        boolean mayBeHeldByOtherCall = isOwner && acquireRequest.ownsLease() && !response.getSucceeded();
+        boolean mayBeHeldByOtherCall = isOwner && acquireRequest.isClientLease() && !response.getSucceeded();
         if (isCancelled() && !mayBeHeldByOtherCall) {
             deleteKey();
         } else if (isOwner) {
