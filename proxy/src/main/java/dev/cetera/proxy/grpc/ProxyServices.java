@@ -176,8 +176,9 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
     private <Q extends Message> void addStream(
             MethodDescriptor<Q, ?> method, UnaryOperator<Q> requestMapper, UnaryOperator<Payload> responseMapper) {
         var queue = transfers.get(method.getFullMethodName());
+        RelayPolicy policy = queue == null ? new RelayPolicy.Observer() : new RelayPolicy.Transfer(queue);
         var route = new StreamRelay.Route<>(
-                upstream, relayThread, queue, Encoded.withRawResponses(method), requestMapper, responseMapper);
+                upstream, relayThread, policy, Encoded.withRawResponses(method), requestMapper, responseMapper);
         var parser = parser(method);
         add(method, (call, headers) -> new StreamRelay<>(call, headers, parser, maxRequestBytes, route));
     }

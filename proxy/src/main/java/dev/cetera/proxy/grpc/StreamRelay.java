@@ -22,24 +22,18 @@ import java.util.concurrent.Executor;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// Relays one server-streaming call, such as `Snapshot`. A transfer requests the next response from the member only
-/// when the client is ready for it. An observer reads ahead of its client, because no budget counts what waits in the
-/// window of the member's stream. That window then fills only behind an equal number of counted bytes.
+/// Relays one server-streaming call, such as `Snapshot`, at the pace of its [RelayPolicy].
 ///
 /// The listener methods run on the event loop and only submit tasks. Everything else is confined to the route's thread.
 final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, ByteString> {
-    private static final int READ_AHEAD_BYTES = 4 << 20;
-
     private static final Status LAGGING =
             Status.UNAVAILABLE.withDescription("grpcproxy: stream ended because too many responses are unread");
 
     /// The relay configuration of one method. Immutable.
-    ///
-    /// @param transfers null if the streams are mostly idle and never finish, so that they must not take turns
     record Route<Q>(
             Upstream upstream,
             Executor thread,
-            @Nullable TransferQueue transfers,
+            RelayPolicy policy,
             MethodDescriptor<Q, Payload> method,
             UnaryOperator<Q> requestMapper,
             UnaryOperator<Payload> responseMapper) {}
@@ -63,19 +57,13 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
         super(call, parser, maxBytes);
         this.route = route;
         this.caller = Credentials.of(headers);
-        if (route.transfers() != null) {
-            ChunkedResponseSink.markTransferring(call);
-        }
+        route.policy().prepare(call);
         call.request(2);
     }
 
     @Override
     public void begin(Q request) {
-        if (route.transfers() == null) {
-            open(request);
-        } else {
-            route.transfers().add(this, () -> open(request));
-        }
+        route.policy().admit(this, () -> open(request));
     }
 
     private void open(Q request) {
@@ -103,7 +91,7 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
             backlogBytes = 0;
             setUnsentBytes(0);
         }
-        if (awaitsClient && backlogBytes <= (route.transfers() == null ? READ_AHEAD_BYTES : 0)) {
+        if (awaitsClient && backlogBytes <= route.policy().readAheadBytes()) {
             awaitsClient = false;
             Objects.requireNonNull(stream).request(1);
         }
@@ -132,9 +120,7 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
             if (stream != null) {
                 stream.cancel();
             }
-            if (route.transfers() != null) {
-                route.transfers().remove(this);
-            }
+            route.policy().release(this);
             if (!call.isCancelled()) {
                 call.close(status, new Metadata());
             }
