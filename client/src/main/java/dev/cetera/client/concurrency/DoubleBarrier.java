@@ -38,8 +38,7 @@ public final class DoubleBarrier {
         WaiterKey.await(
                 session.waiterLeases().pendingRevocations()); // a key that is still being removed must not count
         var deadline = SessionDeadline.of(session);
-        var noPredecessors = KeyRange.of(waitersPrefix);
-        var ownKey = WaiterKey.create(deadline, waitersPrefix, noPredecessors, Value.EMPTY);
+        var ownKey = WaiterKey.createUnqueued(deadline, waitersPrefix);
         try {
             readyRevision = awaitAll(deadline, ownKey.createRevision());
         } catch (RuntimeException e) {

@@ -75,6 +75,12 @@ final class WaiterKey {
         return create(deadline, prefix, KeyRange.prefix(prefix), value);
     }
 
+    /// Creates a key that waits for no other, because no key is equal to its prefix. It counts as held at once,
+    /// so the session ends if a restore removes it.
+    static WaiterKey createUnqueued(SessionDeadline deadline, Key prefix) {
+        return create(deadline, prefix, KeyRange.of(prefix), Value.EMPTY);
+    }
+
     /// Creates the key unless an earlier attempt did, and acquires the lock if the key is first.
     private void write(SessionDeadline deadline, Value value) {
         var put = Op.put(key, value, PutOption.DEFAULTS.withLease(leaseId()));
