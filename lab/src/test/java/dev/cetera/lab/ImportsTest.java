@@ -20,7 +20,7 @@ class ImportsTest {
     private static final List<String> ORDER = List.of("""
             testkit api x509 endpoint prometheus golang version ca crypto raft
             disk bolt raftpb wal snap
-            heap scan schema index indexing mvcc watch lease auth entry v2 cluster recovery apply
+            heap scan schema index index.load mvcc watch lease auth entry v2 cluster recovery apply
             client.call client.transport client.raw
             client client.concurrency client.namespace client.leasing client.mirror client.naming
             client.ordering junit spring
@@ -52,7 +52,7 @@ class ImportsTest {
             "wal|snap", "bolt|wal",
             "raftpb", "disk|bolt",
             // Only apply coordinates the parts of the state machine, and watchers are outside of it.
-            "lease|auth|entry|v2|cluster", "schema|index|indexing|mvcc|watch|lease|disk|bolt",
+            "lease|auth|entry|v2|cluster", "schema|index|index\\.load|mvcc|watch|lease|disk|bolt",
             "apply|node(\\..*)?", "watch",
             // Front ends use the contracts of a node and never its implementation, so that a fake can test them.
             "(rpc|net|http|http2|listener)(\\..*)?", "node\\..*|raft|wal|snap|bolt|disk",

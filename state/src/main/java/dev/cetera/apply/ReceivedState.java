@@ -5,7 +5,7 @@ import dev.cetera.auth.AuthStore;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
-import dev.cetera.indexing.LoadedIndex;
+import dev.cetera.index.load.LoadedIndex;
 import dev.cetera.lease.Lessor;
 import dev.cetera.mvcc.Store;
 import dev.cetera.raft.Snapshot;

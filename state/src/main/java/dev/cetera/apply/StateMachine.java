@@ -13,7 +13,7 @@ import dev.cetera.entry.EntryPayload;
 import dev.cetera.entry.Operations;
 import dev.cetera.heap.HeapPlan;
 import dev.cetera.heap.HeapPlan.Budget;
-import dev.cetera.indexing.IndexSettings;
+import dev.cetera.index.load.IndexSettings;
 import dev.cetera.lease.Lessor;
 import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.mvcc.Compaction;

@@ -1,6 +1,6 @@
 package dev.cetera.mvcc;
 
-import dev.cetera.indexing.IndexKeys;
+import dev.cetera.index.load.IndexKeys;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,7 +4,7 @@ import dev.cetera.bolt.Cursor;
 import dev.cetera.index.IndexMaintenance;
 import dev.cetera.index.IndexSnapshot;
 import dev.cetera.index.KeyVersion;
-import dev.cetera.indexing.IndexKeys;
+import dev.cetera.index.load.IndexKeys;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;

@@ -2,7 +2,7 @@ package dev.cetera.mvcc;
 
 import dev.cetera.index.KeyCursor;
 import dev.cetera.index.KeyVersion;
-import dev.cetera.indexing.IndexKeys;
+import dev.cetera.index.load.IndexKeys;
 import dev.cetera.schema.KeyValue;
 import java.io.IOException;
 import java.util.Arrays;

@@ -2,7 +2,7 @@ package dev.cetera.mvcc;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.index.KeyVersion;
-import dev.cetera.indexing.IndexKeys;
+import dev.cetera.index.load.IndexKeys;
 import dev.cetera.scan.ScanMeter;
 import dev.cetera.schema.KeyValue;
 import java.io.IOException;

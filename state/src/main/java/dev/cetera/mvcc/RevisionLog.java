@@ -1,7 +1,7 @@
 package dev.cetera.mvcc;
 
 import dev.cetera.bolt.Cursor;
-import dev.cetera.indexing.RecordVerifier;
+import dev.cetera.index.load.RecordVerifier;
 import dev.cetera.scan.ScanMeter;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;

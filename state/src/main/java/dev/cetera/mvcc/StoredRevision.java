@@ -3,7 +3,7 @@ package dev.cetera.mvcc;
 import dev.cetera.api.Refusal;
 import dev.cetera.index.KeyCursor;
 import dev.cetera.index.KeyVersion;
-import dev.cetera.indexing.IndexKeys;
+import dev.cetera.index.load.IndexKeys;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.Revision;

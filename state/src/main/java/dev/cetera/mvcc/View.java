@@ -4,7 +4,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.index.IndexSnapshot;
 import dev.cetera.index.KeyCursor;
 import dev.cetera.index.KeyVersion;
-import dev.cetera.indexing.IndexKeys;
+import dev.cetera.index.load.IndexKeys;
 import dev.cetera.scan.ScanMeter;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.Snapshot;

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.cetera.index.KeyIndex;
 import dev.cetera.index.KeyVersion;
-import dev.cetera.indexing.IndexKeys;
+import dev.cetera.index.load.IndexKeys;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.Revision;
 import java.io.IOException;

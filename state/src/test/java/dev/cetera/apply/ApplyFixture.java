@@ -17,7 +17,7 @@ import dev.cetera.auth.AuthInfo;
 import dev.cetera.auth.CredentialProviders;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.FakeDisk;
-import dev.cetera.indexing.IndexSettings;
+import dev.cetera.index.load.IndexSettings;
 import dev.cetera.mvcc.Changes;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.raft.Entry;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.index.IndexLimits;
-import dev.cetera.indexing.IndexSettings;
+import dev.cetera.index.load.IndexSettings;
 import dev.cetera.schema.Backend;
 import java.io.IOException;
 import java.nio.file.Path;

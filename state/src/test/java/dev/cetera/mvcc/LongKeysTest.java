@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.index.KeyVersion;
-import dev.cetera.indexing.IndexKeys;
+import dev.cetera.index.load.IndexKeys;
 import dev.cetera.testkit.Seeds;
 import java.io.IOException;
 import java.lang.reflect.Modifier;

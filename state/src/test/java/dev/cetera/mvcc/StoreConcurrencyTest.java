@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.index.IndexLimits;
 import dev.cetera.index.KeyVersion;
-import dev.cetera.indexing.IndexSettings;
+import dev.cetera.index.load.IndexSettings;
 import dev.cetera.schema.Backend;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -6,7 +6,7 @@ import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.index.IndexLimits;
-import dev.cetera.indexing.IndexSettings;
+import dev.cetera.index.load.IndexSettings;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;

@@ -2,7 +2,7 @@ package dev.cetera.ctl.doctor;
 
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
-import dev.cetera.indexing.OfflineCheck;
+import dev.cetera.index.load.OfflineCheck;
 import dev.cetera.schema.RecordCheck;
 import dev.cetera.schema.Snapshot;
 import java.io.IOException;

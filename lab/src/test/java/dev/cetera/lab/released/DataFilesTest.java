@@ -27,7 +27,7 @@ import dev.cetera.ctl.Ctl;
 import dev.cetera.ctl.session.Terminal;
 import dev.cetera.disk.Disk;
 import dev.cetera.embed.Cetera;
-import dev.cetera.indexing.IndexSettings;
+import dev.cetera.index.load.IndexSettings;
 import dev.cetera.mvcc.Store;
 import dev.cetera.mvcc.StoreLimits;
 import dev.cetera.node.apply.RemovalHandler;

@@ -15,7 +15,7 @@ import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.disk.OpenMode;
-import dev.cetera.indexing.IndexSettings;
+import dev.cetera.index.load.IndexSettings;
 import dev.cetera.lease.Lessor;
 import dev.cetera.logs.Log;
 import dev.cetera.mvcc.ChangeListener;

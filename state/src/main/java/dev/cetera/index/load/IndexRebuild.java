@@ -1,4 +1,4 @@
-package dev.cetera.indexing;
+package dev.cetera.index.load;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.disk.DiskFullException;

@@ -1,4 +1,4 @@
-package dev.cetera.indexing;
+package dev.cetera.index.load;
 
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;

@@ -1,4 +1,4 @@
-package dev.cetera.indexing;
+package dev.cetera.index.load;
 
 import dev.cetera.index.KeyIndex;
 import dev.cetera.index.KeyVersion;

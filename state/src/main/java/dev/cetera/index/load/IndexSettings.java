@@ -1,4 +1,4 @@
-package dev.cetera.indexing;
+package dev.cetera.index.load;
 
 import dev.cetera.schema.Backend;
 import java.nio.file.Path;

@@ -2,6 +2,6 @@
 ///
 /// Start at [IndexLoader]. [IndexKeys] maps records to entries, and [RecordVerifier] compares their checksums.
 @NullMarked
-package dev.cetera.indexing;
+package dev.cetera.index.load;
 
 import org.jspecify.annotations.NullMarked;
