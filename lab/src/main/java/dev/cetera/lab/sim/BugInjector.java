@@ -1,6 +1,8 @@
 package dev.cetera.lab.sim;
 
 import dev.cetera.disk.FakeDisk;
+import dev.cetera.lab.sim.host.Host;
+import dev.cetera.lab.sim.reference.LogView;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.HardState;

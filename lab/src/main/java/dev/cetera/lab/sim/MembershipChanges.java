@@ -2,6 +2,10 @@ package dev.cetera.lab.sim;
 
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Members;
+import dev.cetera.lab.sim.client.Operators;
+import dev.cetera.lab.sim.event.EventQueue;
+import dev.cetera.lab.sim.host.Host;
+import dev.cetera.lab.sim.reference.ReferenceLog;
 import dev.cetera.version.Feature;
 import java.io.IOException;
 import java.util.List;

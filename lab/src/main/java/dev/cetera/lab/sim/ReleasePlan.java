@@ -1,6 +1,12 @@
 package dev.cetera.lab.sim;
 
 import dev.cetera.api.etcdserverpb.DowngradeRequest;
+import dev.cetera.lab.sim.event.EventQueue;
+import dev.cetera.lab.sim.event.Report;
+import dev.cetera.lab.sim.event.Trace;
+import dev.cetera.lab.sim.host.Host;
+import dev.cetera.lab.sim.invariant.FinalChecks;
+import dev.cetera.lab.sim.reference.ReferenceLog;
 import dev.cetera.node.Callback;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Releases;

@@ -1,10 +1,15 @@
 package dev.cetera.lab.sim;
 
-import static dev.cetera.lab.sim.EventQueue.SECOND;
+import static dev.cetera.lab.sim.event.EventQueue.SECOND;
 
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
+import dev.cetera.lab.sim.event.EventQueue;
+import dev.cetera.lab.sim.host.Host;
+import dev.cetera.lab.sim.invariant.FinalChecks;
+import dev.cetera.lab.sim.network.Network;
+import dev.cetera.lab.sim.reference.ReferenceLog;
 import dev.cetera.node.Callback;
 import java.util.ArrayList;
 import java.util.List;

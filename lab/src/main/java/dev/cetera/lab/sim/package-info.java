@@ -26,7 +26,8 @@
 /// (`QuiescentScenarios`), others with `LockScenario`. [InjectedBug] breaks a cluster deliberately to verify that the
 /// checks detect it.
 ///
-/// The package `autopilot` builds another simulation from these parts, and `runner` is `bin/lab sim`.
+/// These parts are in the packages `event`, `reference`, `rpc`, `host`, `network`, `client` and `invariant`. From them,
+/// `autopilot` and `readiness` build further simulations. `runner` is `bin/lab sim`.
 @NullMarked
 package dev.cetera.lab.sim;
 

@@ -140,7 +140,7 @@ public record Ceteractl(List<String> globalFlags) {
         return entries;
     }
 
-    static Result run(Map<String, String> environment, List<String> flags, String arguments) {
+    public static Result run(Map<String, String> environment, List<String> flags, String arguments) {
         var out = new ByteArrayOutputStream();
         var err = new ByteArrayOutputStream();
         var terminal = new Terminal(

@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 /// Runs command lines with Debian's etcdctl, each in a new process, and with ceteractl in this JVM.
 ///
 /// Confined to its test's thread.
-final class CommandLines {
+public final class CommandLines {
     private static final long TIMEOUT_SECONDS = 60;
     private static final int TERMINAL_WIDTH = 80;
 
@@ -29,29 +29,29 @@ final class CommandLines {
 
     /// @param endpoint empty for commands on files
     /// @param directory holds the output files of the processes
-    CommandLines(String endpoint, Path directory) {
+    public CommandLines(String endpoint, Path directory) {
         this.endpoint = endpoint;
         this.directory = directory;
     }
 
     /// Space-separated arguments, with `''` for an empty one, and the standard input.
-    record Line(String args, String input) {
-        static Line of(String args) {
+    public record Line(String args, String input) {
+        public static Line of(String args) {
             return new Line(args, "");
         }
 
         /// Returns one command line for each line of the text.
-        static List<Line> parseAll(String text) {
+        public static List<Line> parseAll(String text) {
             return text.lines().map(Line::of).toList();
         }
 
-        Line withFormat(String format) {
+        public Line withFormat(String format) {
             return format.isEmpty() ? this : new Line(args + " -w " + format, input);
         }
     }
 
     /// The exit code and output. Standard output is decoded as ISO 8859-1, which preserves binary data.
-    record Result(int code, String out, String err) {}
+    public record Result(int code, String out, String err) {}
 
     private List<String> arguments(Line line) {
         var result = new ArrayList<String>();
@@ -64,16 +64,16 @@ final class CommandLines {
         return result;
     }
 
-    Result ceteractl(Line line) {
+    public Result ceteractl(Line line) {
         return ceteractl(Map.of("ETCDCTL_API", "3"), line);
     }
 
-    Result ceteractl(Map<String, String> environment, Line line) {
+    public Result ceteractl(Map<String, String> environment, Line line) {
         return ceteractl(
                 environment, line, new ByteArrayInputStream(line.input().getBytes(StandardCharsets.UTF_8)));
     }
 
-    Result ceteractl(Map<String, String> environment, Line line, InputStream in) {
+    public Result ceteractl(Map<String, String> environment, Line line, InputStream in) {
         var out = new ByteArrayOutputStream();
         var err = new ByteArrayOutputStream();
         var terminal = new Terminal(
@@ -88,12 +88,12 @@ final class CommandLines {
         return new Result(code, out.toString(StandardCharsets.ISO_8859_1), err.toString(StandardCharsets.UTF_8));
     }
 
-    Result etcdctl(Line line) throws IOException, InterruptedException {
+    public Result etcdctl(Line line) throws IOException, InterruptedException {
         return runProcess(List.of("etcdctl"), Map.of("ETCDCTL_API", "3"), line);
     }
 
     /// @param program the command, to which the line's arguments are appended
-    Result runProcess(List<String> program, Map<String, String> environment, Line line)
+    public Result runProcess(List<String> program, Map<String, String> environment, Line line)
             throws IOException, InterruptedException {
         var command = new ArrayList<>(program);
         command.addAll(arguments(line));

@@ -12,32 +12,32 @@ import java.util.concurrent.TimeUnit;
 /// Debian's etcdctl (3.4, API 3), one process a command.
 ///
 /// Immutable.
-final class Etcdctl {
+public final class Etcdctl {
     private static final long TIMEOUT_SECONDS = 60;
 
     private final Member member;
     private final Path directory;
 
     /// @param directory holds the output files of the commands
-    Etcdctl(Member member, Path directory) {
+    public Etcdctl(Member member, Path directory) {
         this.member = member;
         this.directory = directory;
     }
 
     /// The exit code and both outputs, stripped.
-    record Result(int code, String out, String err) {
+    public record Result(int code, String out, String err) {
         /// The last line on standard error: what scripts look at.
-        String lastError() {
+        public String lastError() {
             return err.substring(err.lastIndexOf('\n') + 1);
         }
     }
 
     /// Standard output of a command that must succeed.
-    String runOk(String... arguments) throws IOException, InterruptedException {
+    public String runOk(String... arguments) throws IOException, InterruptedException {
         return runOkWithInput("", arguments);
     }
 
-    String runOkWithInput(String input, String... arguments) throws IOException, InterruptedException {
+    public String runOkWithInput(String input, String... arguments) throws IOException, InterruptedException {
         Result result = run(input, arguments);
         if (result.code() != 0) {
             throw new AssertionError("etcdctl " + String.join(" ", arguments) + " ended with " + result.code() + ": "
@@ -46,7 +46,7 @@ final class Etcdctl {
         return result.out();
     }
 
-    Result run(String input, String... arguments) throws IOException, InterruptedException {
+    public Result run(String input, String... arguments) throws IOException, InterruptedException {
         Path in = Files.createTempFile(directory, "ctl-", ".in");
         Path out = Files.createTempFile(directory, "ctl-", ".out");
         Path err = Files.createTempFile(directory, "ctl-", ".err");
@@ -60,7 +60,7 @@ final class Etcdctl {
     }
 
     /// Starts a command without waiting for it. Its output goes to `out`.
-    Process start(Path in, Path out, Path err, String... arguments) throws IOException {
+    public Process start(Path in, Path out, Path err, String... arguments) throws IOException {
         var command = new ArrayList<>(List.of("etcdctl", "--endpoints", member.endpoint()));
         command.addAll(List.of(arguments));
         var builder = new ProcessBuilder(command)

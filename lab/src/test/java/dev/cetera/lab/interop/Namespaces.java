@@ -8,14 +8,14 @@ import java.util.List;
 
 /// Hosts in network namespaces, connected by a bridge in another one. Needs root. The namespaces have no names and no
 /// link to the machine's network, and end with their processes. Confined to the test's thread.
-final class Namespaces implements AutoCloseable {
+public final class Namespaces implements AutoCloseable {
     private static final int BRIDGE = 0;
 
     /// For the bridge and each host, a process that keeps the namespace until its standard input is closed.
     private final List<Process> holders = new ArrayList<>();
 
     /// Creates hosts with the numbers from 1 to `hosts`.
-    Namespaces(int hosts) throws IOException, InterruptedException {
+    public Namespaces(int hosts) throws IOException, InterruptedException {
         createNamespace();
         ip(BRIDGE, "link add name bridge0 up type bridge");
         for (int host = 1; host <= hosts; host++) {
@@ -40,21 +40,21 @@ final class Namespaces implements AutoCloseable {
         return holder;
     }
 
-    static String address(int host) {
+    public static String address(int host) {
         return "192.0.2." + host;
     }
 
     /// Drops all packets between a host and the others, without an error at either end.
-    void isolate(int host) throws IOException, InterruptedException {
+    public void isolate(int host) throws IOException, InterruptedException {
         ip(BRIDGE, "link set dev port" + host + " nomaster");
     }
 
-    void connect(int host) throws IOException, InterruptedException {
+    public void connect(int host) throws IOException, InterruptedException {
         ip(BRIDGE, "link set dev port" + host + " master bridge0");
     }
 
     /// Prepares a command that runs on a host, with both outputs merged.
-    ProcessBuilder commandOn(int host, List<String> command) {
+    public ProcessBuilder commandOn(int host, List<String> command) {
         var fullCommand = new ArrayList<>(List.of(
                 "nsenter", "--net", "--target", String.valueOf(holders.get(host).pid())));
         fullCommand.addAll(command);
@@ -64,7 +64,7 @@ final class Namespaces implements AutoCloseable {
     /// Runs a command, and returns its output.
     ///
     /// @throws IOException if it fails
-    static String run(ProcessBuilder command) throws IOException, InterruptedException {
+    public static String run(ProcessBuilder command) throws IOException, InterruptedException {
         var process = command.start();
         try (var out = process.getInputStream()) {
             var output = new String(out.readAllBytes(), UTF_8);

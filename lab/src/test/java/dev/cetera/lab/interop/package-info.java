@@ -1,5 +1,5 @@
 /// Interoperability tests of a running server with third-party programs: jetcd, etcdctl, and a real etcd that opens its
-/// files.
+/// files. The subpackages have the tests by topic, and this one their common tools.
 ///
 /// The server runs alone or among etcd members. The tests cover mixed clusters with and without TLS, upgrades,
 /// handovers and misbehaving peers. The `etcd` on the `PATH` is Debian's 3.4. `bin/reference` installs the other

@@ -3,6 +3,10 @@ package dev.cetera.lab.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.DedicatedPool;
+import dev.cetera.lab.sim.event.Report;
+import dev.cetera.lab.sim.event.SimulationFailure;
+import dev.cetera.lab.sim.event.Trace;
+import dev.cetera.lab.sim.host.BitFlips;
 import dev.cetera.lab.sim.runner.SimCommand;
 import dev.cetera.lab.workload.OperationKind;
 import dev.cetera.testkit.Seeds;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.lab.DedicatedPool;
+import dev.cetera.lab.sim.host.IndexFaults;
 import dev.cetera.lab.sim.runner.SimCommand;
 import dev.cetera.testkit.Seeds;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package dev.cetera.lab.sim.autopilot;
 
 import dev.cetera.cluster.Member;
-import dev.cetera.lab.sim.EventQueue;
-import dev.cetera.lab.sim.Host;
+import dev.cetera.lab.sim.event.EventQueue;
+import dev.cetera.lab.sim.host.Host;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.cetera.lab.sim.autopilot;
 
 import dev.cetera.disk.Fault;
-import dev.cetera.lab.sim.EventQueue;
-import dev.cetera.lab.sim.Host;
-import dev.cetera.lab.sim.Network;
+import dev.cetera.lab.sim.event.EventQueue;
+import dev.cetera.lab.sim.host.Host;
+import dev.cetera.lab.sim.network.Network;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;

@@ -2,8 +2,8 @@ package dev.cetera.lab.sim.autopilot;
 
 import dev.cetera.cluster.InitialCluster;
 import dev.cetera.cluster.Member;
-import dev.cetera.lab.sim.Host;
-import dev.cetera.lab.sim.ReferenceLog;
+import dev.cetera.lab.sim.host.Host;
+import dev.cetera.lab.sim.reference.ReferenceLog;
 import dev.cetera.raft.Message;
 import java.util.Collection;
 import java.util.HashMap;

@@ -2,8 +2,8 @@ package dev.cetera.lab.sim.autopilot;
 
 import dev.cetera.cluster.Member;
 import dev.cetera.disk.FakeDisk;
-import dev.cetera.lab.sim.EventQueue;
-import dev.cetera.lab.sim.ReferenceLog;
+import dev.cetera.lab.sim.event.EventQueue;
+import dev.cetera.lab.sim.reference.ReferenceLog;
 import dev.cetera.version.Feature;
 import java.util.ArrayList;
 import java.util.Arrays;

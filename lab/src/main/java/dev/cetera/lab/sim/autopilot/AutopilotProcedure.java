@@ -1,6 +1,6 @@
 package dev.cetera.lab.sim.autopilot;
 
-import dev.cetera.lab.sim.EventQueue;
+import dev.cetera.lab.sim.event.EventQueue;
 import java.util.function.BooleanSupplier;
 
 /// The procedure that the operator of an [AutopilotSimulation] is following, if any. Its parts run as events, each

@@ -4,7 +4,7 @@ import dev.cetera.cluster.BadClusterException;
 import dev.cetera.cluster.InitialCluster;
 import dev.cetera.ctl.snapshot.Restore;
 import dev.cetera.disk.FakeDisk;
-import dev.cetera.lab.sim.Host;
+import dev.cetera.lab.sim.host.Host;
 import dev.cetera.node.bootstrap.AcceptedRecovery;
 import java.io.IOException;
 import java.util.ArrayList;

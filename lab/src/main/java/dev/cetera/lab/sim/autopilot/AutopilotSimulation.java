@@ -2,11 +2,11 @@ package dev.cetera.lab.sim.autopilot;
 
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.lab.history.History;
-import dev.cetera.lab.sim.EventQueue;
-import dev.cetera.lab.sim.ReferenceLog;
-import dev.cetera.lab.sim.Report;
-import dev.cetera.lab.sim.SimulationFailure;
-import dev.cetera.lab.sim.Trace;
+import dev.cetera.lab.sim.event.EventQueue;
+import dev.cetera.lab.sim.event.Report;
+import dev.cetera.lab.sim.event.SimulationFailure;
+import dev.cetera.lab.sim.event.Trace;
+import dev.cetera.lab.sim.reference.ReferenceLog;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.stream.Stream;

@@ -1,12 +1,12 @@
 package dev.cetera.lab.sim.autopilot;
 
 import dev.cetera.config.Settings;
-import dev.cetera.lab.sim.EventQueue;
-import dev.cetera.lab.sim.Host;
-import dev.cetera.lab.sim.Network;
-import dev.cetera.lab.sim.Report;
-import dev.cetera.lab.sim.SimLimits;
-import dev.cetera.lab.sim.Trace;
+import dev.cetera.lab.sim.event.EventQueue;
+import dev.cetera.lab.sim.event.Report;
+import dev.cetera.lab.sim.event.Trace;
+import dev.cetera.lab.sim.host.Host;
+import dev.cetera.lab.sim.host.SimLimits;
+import dev.cetera.lab.sim.network.Network;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.raft.Message;
 import dev.cetera.version.Releases;

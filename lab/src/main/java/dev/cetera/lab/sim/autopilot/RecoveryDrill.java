@@ -2,10 +2,10 @@ package dev.cetera.lab.sim.autopilot;
 
 import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
-import dev.cetera.lab.sim.EventQueue;
-import dev.cetera.lab.sim.Host;
-import dev.cetera.lab.sim.ReferenceLog;
-import dev.cetera.lab.sim.SimPeerClient;
+import dev.cetera.lab.sim.event.EventQueue;
+import dev.cetera.lab.sim.host.Host;
+import dev.cetera.lab.sim.network.SimPeerClient;
+import dev.cetera.lab.sim.reference.ReferenceLog;
 import dev.cetera.node.bootstrap.AcceptedRecovery;
 import dev.cetera.node.bootstrap.RecoveryPlanner;
 import dev.cetera.recovery.RecoveryFiles;

@@ -1,6 +1,6 @@
 package dev.cetera.lab.sim.readiness;
 
-import dev.cetera.lab.sim.DiskCondition;
+import dev.cetera.lab.sim.host.DiskCondition;
 import dev.cetera.lab.sim.readiness.FaultState.Link;
 import dev.cetera.lab.sim.readiness.FaultState.LinkCondition;
 import dev.cetera.lab.sim.readiness.FaultState.Load;

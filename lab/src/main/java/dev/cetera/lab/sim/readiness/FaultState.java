@@ -1,6 +1,6 @@
 package dev.cetera.lab.sim.readiness;
 
-import dev.cetera.lab.sim.DiskCondition;
+import dev.cetera.lab.sim.host.DiskCondition;
 import java.util.List;
 import java.util.stream.Stream;
 

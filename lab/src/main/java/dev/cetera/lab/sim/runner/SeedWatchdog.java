@@ -1,8 +1,8 @@
 package dev.cetera.lab.sim.runner;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.cetera.lab.sim.SimThread;
-import dev.cetera.lab.sim.SimulationFailure;
+import dev.cetera.lab.sim.event.SimThread;
+import dev.cetera.lab.sim.event.SimulationFailure;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

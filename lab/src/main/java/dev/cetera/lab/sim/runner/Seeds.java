@@ -2,10 +2,10 @@ package dev.cetera.lab.sim.runner;
 
 import dev.cetera.lab.sim.ClusterSimulation;
 import dev.cetera.lab.sim.FileSimulation;
-import dev.cetera.lab.sim.Report;
 import dev.cetera.lab.sim.Simulation;
-import dev.cetera.lab.sim.SimulationFailure;
 import dev.cetera.lab.sim.autopilot.AutopilotSimulation;
+import dev.cetera.lab.sim.event.Report;
+import dev.cetera.lab.sim.event.SimulationFailure;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.TreeMap;

@@ -1,6 +1,6 @@
 package dev.cetera.lab.sim.runner;
 
-import dev.cetera.lab.sim.SimulationFailure;
+import dev.cetera.lab.sim.event.SimulationFailure;
 import java.io.Console;
 import java.io.IOException;
 import java.nio.file.Path;

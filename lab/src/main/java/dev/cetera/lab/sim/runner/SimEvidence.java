@@ -3,7 +3,7 @@ package dev.cetera.lab.sim.runner;
 import dev.cetera.lab.check.Transcript;
 import dev.cetera.lab.check.Violation;
 import dev.cetera.lab.cluster.Directories;
-import dev.cetera.lab.sim.SimulationFailure;
+import dev.cetera.lab.sim.event.SimulationFailure;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -1,6 +1,6 @@
 package dev.cetera.lab.sim.runner;
 
-import dev.cetera.lab.sim.Report;
+import dev.cetera.lab.sim.event.Report;
 /// Prints progress: as one line updated in place on a terminal, and as periodic lines otherwise. Guarded by its own
 /// monitor.
 

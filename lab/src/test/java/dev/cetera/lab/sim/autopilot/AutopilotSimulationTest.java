@@ -3,7 +3,7 @@ package dev.cetera.lab.sim.autopilot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.DedicatedPool;
-import dev.cetera.lab.sim.Report;
+import dev.cetera.lab.sim.event.Report;
 import dev.cetera.lab.sim.runner.SimCommand;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;

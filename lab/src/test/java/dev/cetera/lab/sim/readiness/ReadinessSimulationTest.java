@@ -3,7 +3,7 @@ package dev.cetera.lab.sim.readiness;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.DedicatedPool;
-import dev.cetera.lab.sim.DiskCondition;
+import dev.cetera.lab.sim.host.DiskCondition;
 import dev.cetera.lab.sim.runner.SimCommand;
 import java.util.ArrayList;
 import java.util.List;

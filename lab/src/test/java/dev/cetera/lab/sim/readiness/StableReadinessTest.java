@@ -3,8 +3,8 @@ package dev.cetera.lab.sim.readiness;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.etcdserverpb.MemberRemoveRequest;
-import dev.cetera.lab.sim.EventQueue;
-import dev.cetera.lab.sim.Host;
+import dev.cetera.lab.sim.event.EventQueue;
+import dev.cetera.lab.sim.host.Host;
 import dev.cetera.lab.sim.runner.SimCommand;
 import dev.cetera.node.Callback;
 import java.util.List;

@@ -1,0 +1,5 @@
+/// Automatic repair, and the recovery of a lost quorum.
+@NullMarked
+package dev.cetera.lab.interop.autopilot;
+
+import org.jspecify.annotations.NullMarked;
