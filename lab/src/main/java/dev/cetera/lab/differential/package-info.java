@@ -2,6 +2,10 @@
 ///
 /// [HistoryGenerator] derives a [Script] from a seed, [Replay] runs it on two [Deployment]s, and [Shrinker] shortens a
 /// script that fails. [KnownDifference] lists the deliberate differences. Start at [DifferentialCommand].
+///
+/// A history calls every method of the v3 API, with extreme values, several users and stale tokens. Between calls,
+/// members join, leave, lag or are taken over, backups are restored, and the release changes. It has no v2 requests,
+/// TLS, concurrent clients or progress requests.
 @NullMarked
 package dev.cetera.lab.differential;
 

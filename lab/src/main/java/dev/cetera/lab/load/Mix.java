@@ -21,7 +21,17 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /// `bin/lab pauses --mix`, which checks that no client harms another. It runs [MixLoads] beside a [WellBehavedClient]
-/// at the leader of three members, whose heaps are sized for a container of 1 GiB. Confined to one thread.
+/// at the leader of three members, whose heaps are sized for a container of 1 GiB.
+///
+/// The command fails unless these goals hold:
+///
+/// - The client keeps its locks and its watch, no member ends, and no alarm is raised.
+/// - Beside `readers`, `steady`, `stalled`, `proxy` and `scans` it gets no error. Its p99 is at most 1 s beside
+///   `readers`, and 100 ms beside the others.
+/// - No member's unreclaimable memory reaches 900 MiB. It is sampled about once a second, and includes the buffers of
+///   accepted sockets, which the command reads with `ss`.
+///
+/// Confined to one thread.
 final class Mix {
     private static final int MEMBERS = 3;
     private static final long MAX_MEMORY_MIB = 900;
