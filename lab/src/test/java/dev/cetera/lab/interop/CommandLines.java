@@ -92,6 +92,8 @@ public final class CommandLines {
         return runProcess(List.of("etcdctl"), Map.of("ETCDCTL_API", "3"), line);
     }
 
+    /// Runs a line in a new process.
+    ///
     /// @param program the command, to which the line's arguments are appended
     public Result runProcess(List<String> program, Map<String, String> environment, Line line)
             throws IOException, InterruptedException {
