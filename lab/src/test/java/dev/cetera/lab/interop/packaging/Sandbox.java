@@ -47,6 +47,7 @@ final class Sandbox implements AutoCloseable {
     /// Makes systemd process 1, in the control group `$GROUP`. None of this machine's services is enabled, and the
     /// kernel's settings are read-only.
     private static final String BOOT_SCRIPT = SETUP_SCRIPT + """
+            mkdir dev/pts && mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts && ln -s pts/ptmx dev/ptmx
             mount --bind -o ro proc/sys proc/sys
             mount -t sysfs -o ro sysfs sys
             mount --bind "$GROUP" sys/fs/cgroup
