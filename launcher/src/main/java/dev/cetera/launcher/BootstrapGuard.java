@@ -5,12 +5,16 @@ import dev.cetera.config.Config;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.embed.Standalone;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /// Detects that a member is about to bootstrap a cluster only because it lacks the settings of an existing one. Clients
 /// would take that empty cluster for theirs. Immutable.
@@ -24,10 +28,12 @@ record BootstrapGuard(String ignoredConfigFile, boolean checksHost, Path root) {
 
     private static final String SETTINGS = "etc/default/cetera";
     private static final String STATE_DIRECTORY = "var/lib/cetera";
-    private static final String ETCD_UNIT_LINK = "etc/systemd/system/multi-user.target.wants/etcd.service";
+    private static final String UNITS = "etc/systemd/system";
+    private static final String WRITABLE_PATHS = "ReadWritePaths=";
+    private static final Pattern ABSOLUTE_PATH = Pattern.compile("/+([^\\s\"']*)");
     private static final String ETCD_CLIENT_PORT = "2379";
 
-    /// The levels below the state directory that are searched for data directories.
+    /// The levels below a writable directory of the service that are searched for data directories.
     private static final int SEARCH_DEPTH = 3;
 
     static BootstrapGuard of(String ignoredConfigFile, Map<String, String> environment) {
@@ -87,7 +93,7 @@ record BootstrapGuard(String ignoredConfigFile, boolean checksHost, Path root) {
             return Optional.empty();
         }
         return checkSavedSettings()
-                .or(() -> checkStateDirectory(config))
+                .or(() -> checkDirectories(config))
                 .or(() -> checkEtcdUnit(config))
                 .map(reason ->
                         reason + ". For a new cluster, set " + HOST_VARIABLE + "=false in " + root.resolve(SETTINGS));
@@ -101,19 +107,48 @@ record BootstrapGuard(String ignoredConfigFile, boolean checksHost, Path root) {
                 : Optional.empty();
     }
 
-    private Optional<String> checkStateDirectory(Config config) {
+    private Optional<String> checkDirectories(Config config) {
+        var own = Path.of(config.dataDir());
         try {
-            return findMember(root.resolve(STATE_DIRECTORY), Path.of(config.dataDir()), SEARCH_DEPTH)
-                    .map(dataDir -> dataDir + " holds a member; restore its settings, with ETCD_DATA_DIR=" + dataDir);
+            // Only root can read lost+found, which a mounted volume has.
+            var found =
+                    findMember(root.resolve(STATE_DIRECTORY), own, dir -> !dir.endsWith("lost+found"), SEARCH_DEPTH);
+            for (var path : writablePaths()) {
+                // These may be shared with other users.
+                found = found.isPresent() ? found : findMember(path, own, Files::isReadable, SEARCH_DEPTH);
+            }
+            return found.map(dataDir -> dataDir + " holds a member; unless it was set aside on purpose, restore its"
+                    + " settings, with ETCD_DATA_DIR=" + dataDir);
         } catch (IOException e) {
             return Optional.of("a directory that may hold a member cannot be read (" + IoErrors.describe(e)
                     + "); make it readable for the service");
         }
     }
 
+    /// Returns the paths that the service's drop-ins make writable. Unlike its settings, they outlast a purge.
+    private List<Path> writablePaths() throws IOException {
+        var paths = new ArrayList<Path>();
+        var dropIns = root.resolve(UNITS).resolve("cetera.service.d");
+        for (var file : Files.isReadable(dropIns) ? list(dropIns) : List.<Path>of()) {
+            if (file.toString().endsWith(".conf") && Files.isReadable(file)) {
+                new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
+                        .lines()
+                        .map(String::strip)
+                        .filter(line -> line.startsWith(WRITABLE_PATHS))
+                        .flatMap(line -> ABSOLUTE_PATH.matcher(line).results())
+                        .forEach(path -> paths.add(root.resolve(path.group(1))));
+            }
+        }
+        return paths;
+    }
+
     /// The service would get the port as soon as etcd stops, also if that is only to replace it.
     private Optional<String> checkEtcdUnit(Config config) {
-        return Files.exists(root.resolve(ETCD_UNIT_LINK))
+        var unit = root.resolve(UNITS).resolve("etcd.service");
+        // A masked unit is a link to /dev/null.
+        boolean isMasked = Files.exists(unit) && !Files.isRegularFile(unit);
+        boolean isEnabled = !isMasked && Files.exists(unit.resolveSibling("multi-user.target.wants/etcd.service"));
+        return isEnabled
                         && config.addresses().listenClient().stream()
                                 .anyMatch(url -> url.port().equals(ETCD_CLIENT_PORT))
                 ? Optional.of("etcd.service is enabled, and this member would take its port " + ETCD_CLIENT_PORT
@@ -124,17 +159,18 @@ record BootstrapGuard(String ignoredConfigFile, boolean checksHost, Path root) {
 
     /// Returns a data directory at or below `dir` that holds a member. A failed first start can leave a backend in
     /// `own`, so that one is excluded.
-    private static Optional<Path> findMember(Path dir, Path own, int depth) throws IOException {
+    private static Optional<Path> findMember(Path dir, Path own, Predicate<Path> isSearched, int depth)
+            throws IOException {
+        if (!Files.isDirectory(dir) || !isSearched.test(dir)) {
+            return Optional.empty();
+        }
         if (holdsMember(dir) && !(Files.exists(own) && Files.isSameFile(dir, own))) {
             return Optional.of(dir);
         }
         for (var child : depth == 0 ? List.<Path>of() : list(dir)) {
-            // Only root can read lost+found, which a mounted volume has.
-            if (Files.isDirectory(child) && !child.endsWith("lost+found")) {
-                var found = findMember(child, own, depth - 1);
-                if (found.isPresent()) {
-                    return found;
-                }
+            var found = findMember(child, own, isSearched, depth - 1);
+            if (found.isPresent()) {
+                return found;
             }
         }
         return Optional.empty();

@@ -77,10 +77,13 @@ final class BootstrapGuardTest {
                 "var/lib/cetera/member/wal/0.wal",
                 "var/lib/cetera/s1/member/snap/db",
                 "var/lib/cetera/production/s1/member/wal/0.wal",
+                "srv/cetera/s1/member/wal/0.wal",
                 "etc/systemd/system/multi-user.target.wants/etcd.service"
             })
     void aTraceOfAnotherClusterPreventsOnlyABootstrapOfTheService(String file) throws IOException {
         write("var/lib/cetera/lost+found/member/snap/db", "");
+        write("etc/systemd/system/cetera.service.d/data.conf", "[Service]\nReadWritePaths=/missing -/srv/cetera\n");
+        write("srv/other/member/snap/db", "");
         write("var/lib/cetera/backups/snapshot.db", "");
         write(OWN_DIR + "/member/snap/db", "");
         assertThat(refusalOfService()).isEmpty();
@@ -96,11 +99,14 @@ final class BootstrapGuardTest {
     }
 
     @Test
-    void theServiceMayBootstrapBesideEtcdOnAnotherPort() throws IOException {
+    void theServiceMayBootstrapOnAnotherPortOrBesideAMaskedEtcd() throws IOException {
         write("etc/systemd/system/multi-user.target.wants/etcd.service", "");
         assertThat(refusalOfService(
                         "--listen-client-urls=http://localhost:2479", "--advertise-client-urls=http://localhost:2479"))
                 .isEmpty();
+
+        Files.createSymbolicLink(root.resolve("etc/systemd/system/etcd.service"), Path.of("/dev/null"));
+        assertThat(refusalOfService()).isEmpty();
     }
 
     @ParameterizedTest

@@ -8,6 +8,8 @@ import dev.cetera.version.Releases;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The Debian package and its units under systemd, beside `etcd-server`.
 @Tag("interop")
@@ -122,21 +124,29 @@ class DebianInteropTest {
         assertThat(new Service(sandbox, "cetera").property("SubState")).isEqualTo("start");
     }
 
-    @Test
-    void serviceDoesNotBootstrapAfterAPurgeHasDeletedItsDataDirSetting() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"/var/lib/cetera/s1", "/srv/cetera/s1"})
+    void serviceDoesNotBootstrapAfterAPurgeHasDeletedItsDataDirSetting(String dataDir) throws Exception {
         var sandbox = newSandboxWithPackage();
         var service = new Service(sandbox, "cetera");
-        var setDataDir = "echo ETCD_DATA_DIR=/var/lib/cetera/s1 >>/etc/default/cetera";
+        var setDataDir = "echo ETCD_DATA_DIR=" + dataDir + " >>/etc/default/cetera";
+        sandbox.run("""
+                install -d -o cetera /srv/cetera
+                install -d -m 700 /srv/cetera/private
+                mkdir /etc/systemd/system/cetera.service.d
+                printf '[Service]\\nReadWritePaths=/srv/cetera\\n' >/etc/systemd/system/cetera.service.d/data.conf
+                """);
         sandbox.run(setDataDir);
         service.restart();
         sandbox.run("ceteractl put key value; apt-get purge --yes cetera");
         install(sandbox);
 
-        assertThat(service.failToStart()).contains(REFUSAL, "ETCD_DATA_DIR=/var/lib/cetera/s1");
+        assertThat(service.failToStart()).contains(REFUSAL, "ETCD_DATA_DIR=" + dataDir);
 
         sandbox.run(setDataDir);
         service.restart();
-        assertThat(sandbox.run("ceteractl get key; ls /var/lib/cetera")).isEqualTo("key\nvalue\ns1");
+        assertThat(sandbox.run("test ! -e /var/lib/cetera/default; ceteractl get key"))
+                .isEqualTo("key\nvalue");
     }
 
     @Test
