@@ -93,9 +93,8 @@ class DropInInteropTest {
         }
         sandbox.run("etcdctl put key2 cetera");
 
-        manual.goBack(DATA_DIR);
+        assertThat(manual.goBack(DATA_DIR)).isEqualTo(NOT_CETERA);
 
-        assertThat(manual.runningProgram()).isEqualTo(NOT_CETERA);
         assertThat(manual.passesCheck(noted)).isTrue();
         assertThat(values()).isEqualTo("etcd\ncetera");
     }
@@ -114,16 +113,25 @@ class DropInInteropTest {
     }
 
     @Test
-    void aScriptOrAMissingFileIsNotCoveredAndTheMoveCanBeRepeated() throws Exception {
+    void wrongOrRepeatedStepsLeaveAProgramThatServesTheData() throws Exception {
         DebianInteropTest.install(sandbox);
         var _ = startEtcd(Shape.SCRIPT);
 
         assertThat(manual.move("/usr/local/bin/start-etcd")).isEqualTo(NOT_CETERA);
         assertThat(manual.move("/usr/bin/missing")).isEqualTo(NOT_CETERA);
         sandbox.run("test ! -e /usr/bin/missing");
+        sandbox.run("echo ExecStartPre=/bin/true >>/etc/systemd/system/etcd.service");
+        assertThat(manual.move(Shape.SCRIPT.program))
+                .as("with a command that may mount")
+                .isEqualTo(NOT_CETERA);
+        sandbox.run("sed -i /ExecStartPre/d /etc/systemd/system/etcd.service");
 
         assertThat(manual.move(Shape.SCRIPT.program)).isEqualTo(CETERA);
         assertThat(manual.move(Shape.SCRIPT.program)).isEqualTo(CETERA);
+
+        assertThat(manual.goBack("/srv/missing")).isEqualTo(CETERA);
+        sandbox.run("ceteractl cluster upgrade 3.5");
+        assertThat(manual.goBack(DATA_DIR)).as("without the downgrade").isEqualTo(CETERA);
         assertThat(values()).isEqualTo("etcd");
     }
 
@@ -154,7 +162,7 @@ class DropInInteropTest {
         pid = service.pid();
         sandbox.run("apt-get purge --yes cetera");
         assertThat(service.pid()).isEqualTo(pid);
-        assertThat(service.failToStart()).contains("etcd-forwarder is missing: install the package of Cetera");
+        assertThat(service.failToStart()).contains("etcd-forwarder is missing: install a package of Cetera");
 
         DebianInteropTest.install(sandbox);
         service.restart();
@@ -186,7 +194,7 @@ class DropInInteropTest {
         assertThat(sandbox.run(listKeys)).isEqualTo("10000");
 
         sandbox.run("""
-                echo 'CETERA_JAVA_OPTS="-Xmx4m -XX:AOTMode=off"' >>/etc/default/etcd
+                echo 'CETERA_JAVA_OPTS="-Xms4m -Xmx4m -XX:AOTMode=off"' >>/etc/default/etcd
                 date +%s >/tmp/start
                 ! systemctl restart etcd
                 """);
@@ -200,16 +208,11 @@ class DropInInteropTest {
     }
 
     @Test
-    void threeMembersLoseNoAcknowledgedWrite() throws Exception {
+    void threeVotersAndALearnerLoseNoAcknowledgedWrite() throws Exception {
         DebianInteropTest.install(sandbox);
         var cluster = "s1=http://localhost:2380,s2=http://localhost:22380,s3=http://localhost:32380";
-        for (var number : List.of("2", "3")) {
-            var _ = sandbox.start("""
-                    exec etcd --name s$1 --data-dir /srv/s$1 --initial-cluster "$2" \
-                      --listen-client-urls http://localhost:${1}2379 --advertise-client-urls http://localhost:${1}2379 \
-                      --listen-peer-urls http://localhost:${1}2380 --initial-advertise-peer-urls http://localhost:${1}2380
-                    """, number, cluster);
-        }
+        startOtherMember("2", cluster, "new");
+        startOtherMember("3", cluster, "new");
         sandbox.run("printf '%s\\n' ETCD_NAME=s1 ETCD_INITIAL_CLUSTER=$1 >>/etc/default/etcd", cluster);
         service.restart();
         var writer = sandbox.start("""
@@ -220,12 +223,19 @@ class DropInInteropTest {
                 done
                 """);
         service.await("three healthy members", () -> manual.passesCheck(new Manual.Noted(2, 3)));
+        service.await(
+                "a learner",
+                () -> sandbox.start("etcdctl member add s4 --learner --peer-urls http://localhost:42380")
+                                .exitCode()
+                        == 0);
+        startOtherMember("4", cluster + ",s4=http://localhost:42380", "existing");
+        service.await("its start", () -> sandbox.run("etcdctl member list").contains("42379"));
         var noted = manual.note();
 
         assertThat(manual.move(DEBIAN_PROGRAM)).isEqualTo(CETERA);
         service.await("the check", () -> manual.passesCheck(noted));
         assertThat(manual.note().revision()).isGreaterThan(noted.revision());
-        manual.goBack(DATA_DIR);
+        assertThat(manual.goBack(DATA_DIR)).isEqualTo(NOT_CETERA);
         service.await("the check", () -> manual.passesCheck(noted));
 
         sandbox.run("touch /tmp/stop");
@@ -245,7 +255,11 @@ class DropInInteropTest {
         sandbox.run(COPY_DROP_IN, "replace-etcd");
         service.restart();
         assertThat(manual.passesCheck(noted)).as("a lower revision").isFalse();
-        assertThat(manual.passesCheck(new Manual.Noted(1, 3)))
+        assertThat(manual.passesCheck(new Manual.Noted(1, 1)))
+                .as("only v2 keys")
+                .isFalse();
+        sandbox.run("etcdctl put empty cluster");
+        assertThat(manual.passesCheck(new Manual.Noted(2, 3)))
                 .as("fewer members")
                 .isFalse();
 
@@ -262,9 +276,19 @@ class DropInInteropTest {
         sandbox.run("sed -i s,:/usr/bin/,:/usr/lib/cetera/bin/, /etc/systemd/system/etcd.service.d/use-cetera.conf");
         assertThat(service.failToStart()).contains("the forwarder covers Cetera's own program");
 
-        manual.goBack(DATA_DIR);
-        assertThat(manual.runningProgram()).isEqualTo(NOT_CETERA);
+        assertThat(manual.goBack(DATA_DIR)).as("with the earlier drop-in").isEqualTo(CETERA);
+        sandbox.run("rm /etc/systemd/system/etcd.service.d/replace-etcd.conf");
+        assertThat(manual.goBack(DATA_DIR)).isEqualTo(NOT_CETERA);
         assertThat(values()).isEqualTo("etcd");
+    }
+
+    private void startOtherMember(String number, String cluster, String state) throws Exception {
+        var _ = sandbox.start("""
+                client=http://localhost:${1}2379 peer=http://localhost:${1}2380
+                exec etcd --name s$1 --data-dir /srv/s$1 --initial-cluster $2 --initial-cluster-state $3 \
+                  --listen-client-urls $client --advertise-client-urls $client \
+                  --listen-peer-urls $peer --initial-advertise-peer-urls $peer
+                """, number, cluster, state);
     }
 
     /// Starts a single etcd member, and writes a key.

@@ -37,15 +37,14 @@ record Manual(Sandbox sandbox) {
         return lastLine(run(fillIn(block("install.md", MOVE, 0), "program=" + program)));
     }
 
-    /// Runs only the command of the move that names the program.
-    String runningProgram() throws IOException, InterruptedException {
-        return run(lastLine(block("install.md", MOVE, 0)));
+    /// Runs the commands for the return to Debian's etcd, and returns the last line as [#move] does.
+    String goBack(String dataDir) throws IOException, InterruptedException {
+        return lastLine(run(fillIn(block("install.md", MOVE, 1), "data_dir=" + dataDir + " release=3.4")));
     }
 
-    /// Returns to Debian's etcd.
-    void goBack(String dataDir) throws IOException, InterruptedException {
-        var output = run(fillIn(block("install.md", MOVE, 1), "data_dir=" + dataDir + " release=3.4"));
-        assertThat(output).as("the doctor's report").isNotEmpty().doesNotContain("UNSAFE");
+    /// Runs only the command that names the program.
+    String runningProgram() throws IOException, InterruptedException {
+        return run(lastLine(block("install.md", MOVE, 0)));
     }
 
     private String run(String commands) throws IOException, InterruptedException {
