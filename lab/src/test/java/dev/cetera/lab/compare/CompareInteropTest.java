@@ -40,7 +40,7 @@ class CompareInteropTest {
 
         assertThat(code).isZero();
         assertThat(out.toString().lines().skip(2))
-                .hasSize(109)
+                .hasSize(110)
                 .allMatch(row -> row.matches("\\| [^|]+ \\| [\\d,.]+ \\| - \\|"))
                 .anyMatch(row -> row.matches("\\| 3 members: gets per second, after 50,000 \\| [1-9].*"));
     }
