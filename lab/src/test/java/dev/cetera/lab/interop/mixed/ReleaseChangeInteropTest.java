@@ -107,6 +107,7 @@ class ReleaseChangeInteropTest {
     void commandsInUpgradingDocRun() throws Exception {
         var member = scope.closing(Member.create(scope.directory(), "member")).start(CETERA);
         var commands = Files.readAllLines(Program.repository().resolve("docs/upgrading.md")).stream()
+                .dropWhile(line -> !line.equals("## Change the release"))
                 .filter(line -> line.startsWith("ceteractl "))
                 .map(line -> line.replaceFirst("\\s+#.*", ""))
                 .toList();
