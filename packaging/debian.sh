@@ -16,8 +16,8 @@ add_host_files() {
   mkdir -p "$target"/{usr/bin,usr/lib/cetera,usr/share/man/man1} "$doc"
   cp -R "$tree"/{bin,lib,runtime} "$target/usr/lib/cetera"
   sed -i '1c#!/bin/bash' "$target"/usr/lib/cetera/bin/*
-  # For use-cetera.conf. A new cluster gets a release that Debian's etcd can take over.
-  write_forwarder etcd 3.3 "$target/usr/lib/cetera/lib/etcd-forwarder"
+  # For use-cetera.conf.
+  write_forwarder etcd none "$target/usr/lib/cetera/lib/etcd-forwarder"
   # The names of etcd stay out of /usr/bin, which leaves them to etcd-server and etcd-client.
   for program in cetera ceteractl; do
     ln -s "../lib/cetera/bin/$program" "$target/usr/bin/$program"

@@ -9,6 +9,12 @@ public final class Product {
     /// The environment variable in which a package's launcher passes the name it was invoked as, such as `etcdctl`.
     public static final String PROGRAM_VARIABLE = "CETERA_PROGRAM";
 
+    /// The environment variable that is `true` for a member under the systemd drop-in `use-cetera.conf`.
+    public static final String DROP_IN_VARIABLE = "CETERA_DROP_IN";
+
+    /// How the launcher's refusal to bootstrap begins. `ceteractl service` looks for it in a unit's journal.
+    public static final String BOOTSTRAP_REFUSAL = "refusing to bootstrap an empty cluster";
+
     /// The resource that Maven writes into every jar.
     private static final String BUILD_PROPERTIES = "/META-INF/maven/dev.cetera/cetera-compat/pom.properties";
 
@@ -30,8 +36,13 @@ public final class Product {
     /// Returns the commit of the server program, as `bin/commit.sh` printed it during the build. That is `Not
     /// provided` after a build without Git, and in a program without the launcher's jar.
     public static String commit() {
-        var commit = read(COMMIT_PROPERTIES).getProperty("commit", "");
+        var commit = knownCommit();
         return commit.isEmpty() ? "Not provided" : commit;
+    }
+
+    /// Like [#commit], but empty if the commit is not provided.
+    public static String knownCommit() {
+        return read(COMMIT_PROPERTIES).getProperty("commit", "");
     }
 
     private static Properties read(String resource) {

@@ -2,8 +2,10 @@ package dev.cetera.launcher;
 
 import dev.cetera.config.Clustering;
 import dev.cetera.config.Config;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.embed.Standalone;
+import dev.cetera.version.Product;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -21,8 +23,9 @@ import java.util.regex.Pattern;
 ///
 /// @param ignoredConfigFile the value of `ETCD_CONFIG_FILE` if that file was not loaded, or empty
 /// @param checksHost whether to examine the files of the host packages
+/// @param isUnderDropIn whether the member runs in place of etcd, under `use-cetera.conf`
 /// @param root the root of the file system that has these files
-record BootstrapGuard(String ignoredConfigFile, boolean checksHost, Path root) {
+record BootstrapGuard(String ignoredConfigFile, boolean checksHost, boolean isUnderDropIn, Path root) {
     /// The variable by which `cetera.service` enables the checks of the host.
     static final String HOST_VARIABLE = "CETERA_CHECK_HOST";
 
@@ -37,21 +40,39 @@ record BootstrapGuard(String ignoredConfigFile, boolean checksHost, Path root) {
     private static final int SEARCH_DEPTH = 3;
 
     static BootstrapGuard of(String ignoredConfigFile, Map<String, String> environment) {
-        return new BootstrapGuard(ignoredConfigFile, "true".equals(environment.get(HOST_VARIABLE)), Path.of("/"));
+        return new BootstrapGuard(
+                ignoredConfigFile,
+                "true".equals(environment.get(HOST_VARIABLE)),
+                "true".equals(environment.get(Product.DROP_IN_VARIABLE)),
+                Path.of("/"));
     }
 
     /// Returns why the member must not bootstrap a cluster, with the remedy. Empty if it may, or if it restarts
     /// or has the state `existing`.
     String refusal(Config config) {
-        if ((ignoredConfigFile.isEmpty() && !checksHost)
+        if ((ignoredConfigFile.isEmpty() && !checksHost && !isUnderDropIn)
                 || config.clustering().beginning() == Clustering.Beginning.JOIN
                 || !Standalone.isNew(config)) {
             return "";
         }
         return checkConfigFile()
+                .or(() -> checkDropIn(config))
                 .or(() -> checkHost(config))
-                .map(reason -> "refusing to bootstrap an empty cluster: " + reason)
+                .map(reason -> Product.BOOTSTRAP_REFUSAL + ": " + reason)
                 .orElse("");
+    }
+
+    /// A unit that ran etcd has data. If it finds none, a disk is missing or was emptied.
+    private Optional<String> checkDropIn(Config config) {
+        if (!isUnderDropIn || config.settings().isSet(MemberSetting.INITIAL_CLUSTER_RELEASE)) {
+            return Optional.empty();
+        }
+        var walDir = config.walDir();
+        var directory = Path.of(walDir == null || walDir.isEmpty() ? config.dataDir() : walDir);
+        return Optional.of("this unit was moved from etcd, and " + directory.toAbsolutePath()
+                + " holds no member. Find its data: mount the disk, or correct the unit's directories. For a new"
+                + " cluster, set ETCD_INITIAL_CLUSTER_RELEASE to etcd's release, such as 3.5, for one start, and"
+                + " remove it afterwards");
     }
 
     private Optional<String> checkConfigFile() {
@@ -152,8 +173,8 @@ record BootstrapGuard(String ignoredConfigFile, boolean checksHost, Path root) {
                         && config.addresses().listenClient().stream()
                                 .anyMatch(url -> url.port().equals(ETCD_CLIENT_PORT))
                 ? Optional.of("etcd.service is enabled, and this member would take its port " + ETCD_CLIENT_PORT
-                        + "; to keep etcd's data, disable cetera.service and see 'Replace etcd's service' in"
-                        + " /usr/share/doc/cetera/docs/install.md, or else disable etcd.service")
+                        + "; to keep etcd's data, disable cetera.service and run 'ceteractl service take-over',"
+                        + " or else disable etcd.service")
                 : Optional.empty();
     }
 

@@ -63,6 +63,11 @@ final class LogSetup {
         return Logs.install(outputs, isDefaultOutput ? stderrReader : Logs.Reader.PLAIN, format, bufferDuration);
     }
 
+    boolean writesOnlyToFiles() {
+        return outputNames().stream()
+                .noneMatch(List.of(LogOptions.STDERR, LogOptions.STDOUT, LogOptions.JOURNAL)::contains);
+    }
+
     private List<String> outputNames() {
         return options.outputs().isEmpty()
                 ? List.of(logging.output() == Config.Output.STDOUT ? LogOptions.STDOUT : LogOptions.STDERR)

@@ -195,6 +195,9 @@ public final class Main {
             }
             // With autopilot, the member may still find a cluster to join.
             if (!bootstrapRefusal.isEmpty() && !config.settings().get(MemberSetting.AUTOPILOT)) {
+                if (logSetup.writesOnlyToFiles()) {
+                    err.println(bootstrapRefusal); // for the journal of a unit
+                }
                 throw new IOException(bootstrapRefusal);
             }
             // Before the signal handlers are installed, so that a signal ends the wait for other members.
@@ -328,7 +331,7 @@ public final class Main {
         };
     }
 
-    private static void logBanner(Config config, Version release) {
+    private void logBanner(Config config, Version release) {
         int processors = Runtime.getRuntime().availableProcessors();
         boolean isNew = Standalone.isNew(config);
         boolean isJoining = isNew && config.clustering().beginning() == Clustering.Beginning.JOIN;
@@ -345,6 +348,7 @@ public final class Main {
                 + " MiB; CETERA_JAVA_OPTS=-Xmx... sets another");
         if (isNew
                 && !isJoining
+                && bootstrapRefusal.isEmpty()
                 && release.equals(Releases.DEFAULT)
                 && !config.settings().isSet(MemberSetting.INITIAL_CLUSTER_RELEASE)
                 && config.settings().get(MemberSetting.PROXY).equals("off")) {

@@ -2,12 +2,14 @@ package dev.cetera.launcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.config.CommandLine;
 import dev.cetera.config.Config;
 import dev.cetera.testkit.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -19,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class BootstrapGuardTest {
     private static final String REFUSAL = "refusing to bootstrap an empty cluster";
     private static final String OWN_DIR = "var/lib/cetera/default";
+    private static final Map<String, String> DROP_IN = Map.of("CETERA_PROGRAM", "etcd", "CETERA_DROP_IN", "true");
 
     @TempDir
     private Path root;
@@ -35,11 +38,11 @@ final class BootstrapGuardTest {
 
     private String refusalWithFile(String text, String... flags) throws IOException {
         var file = write("etcd.yml", text.replace("ROOT", root.toString()));
-        return new BootstrapGuard(file.toString(), false, root).refusal(config(flags));
+        return new BootstrapGuard(file.toString(), false, false, root).refusal(config(flags));
     }
 
     private String refusalOfService(String... flags) {
-        return new BootstrapGuard("", true, root).refusal(config(flags));
+        return new BootstrapGuard("", true, false, root).refusal(config(flags));
     }
 
     @ParameterizedTest
@@ -64,9 +67,9 @@ final class BootstrapGuardTest {
         assertThat(refusalWithFile("data-dir: [")).contains(REFUSAL, "its file cannot be read");
         assertThat(refusalWithFile("data-dir: ROOT/etcd.yml"))
                 .contains(REFUSAL, "directory of its file cannot be read");
-        assertThat(new BootstrapGuard(root.toString(), false, root).refusal(config()))
+        assertThat(new BootstrapGuard(root.toString(), false, false, root).refusal(config()))
                 .contains(REFUSAL, "is a directory");
-        assertThat(new BootstrapGuard(root + "/missing.yml", false, root).refusal(config()))
+        assertThat(new BootstrapGuard(root + "/missing.yml", false, false, root).refusal(config()))
                 .isEmpty();
     }
 
@@ -91,7 +94,7 @@ final class BootstrapGuardTest {
         write(file, "");
 
         assertThat(refusalOfService()).contains(REFUSAL, "CETERA_CHECK_HOST=false");
-        assertThat(new BootstrapGuard("", false, root).refusal(config())).isEmpty();
+        assertThat(new BootstrapGuard("", false, false, root).refusal(config())).isEmpty();
         assertThat(refusalOfService("--initial-cluster-state=existing")).isEmpty();
         assertThat(refusalOfService("--autopilot", "--join=http://127.0.0.1:1")).isEmpty();
         write(OWN_DIR + "/member/wal/0.wal", "");
@@ -107,6 +110,62 @@ final class BootstrapGuardTest {
 
         Files.createSymbolicLink(root.resolve("etc/systemd/system/etcd.service"), Path.of("/dev/null"));
         assertThat(refusalOfService()).isEmpty();
+    }
+
+    /// Reads the arguments as the program does under the drop-in.
+    private String refusalUnderDropIn(Map<String, String> variables, String... flags) {
+        var environment = new HashMap<>(DROP_IN);
+        environment.put("ETCD_DATA_DIR", root.resolve(OWN_DIR).toString());
+        environment.putAll(variables);
+        var run = (CommandLine.Outcome.Run) CommandLine.read(List.of(flags), environment);
+        return BootstrapGuard.of(run.ignoredConfigFile(), environment).refusal(run.config());
+    }
+
+    @Test
+    void aMovedUnitBootstrapsOnlyIfItSetsTheInitialRelease() throws IOException {
+        var settings = "data-dir: " + root.resolve(OWN_DIR) + "\n";
+        var file = "--config-file=" + write("etcd.yml", settings);
+        var variable = Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.5");
+
+        assertThat(refusalUnderDropIn(Map.of()))
+                .contains(REFUSAL, root.resolve(OWN_DIR) + " holds no member", "Find its data")
+                .contains("ETCD_INITIAL_CLUSTER_RELEASE", "for one start");
+        assertThat(refusalUnderDropIn(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "")))
+                .contains(REFUSAL);
+        assertThat(refusalUnderDropIn(Map.of(), "--force-new-cluster")).contains(REFUSAL);
+        assertThat(refusalUnderDropIn(Map.of(), file)).contains(REFUSAL);
+
+        assertThat(refusalUnderDropIn(variable)).isEmpty();
+        assertThat(refusalUnderDropIn(variable, file)).isEmpty();
+        assertThat(refusalUnderDropIn(Map.of(), "--initial-cluster-release=3.3"))
+                .isEmpty();
+        write("etcd.yml", settings + "initial-cluster-release: 3.4\n");
+        assertThat(refusalUnderDropIn(Map.of(), file)).isEmpty();
+    }
+
+    @Test
+    void aMovedUnitRestartsJoinsAndPrintsItsVersion() throws IOException {
+        assertThat(refusalUnderDropIn(Map.of(), "--initial-cluster-state=existing"))
+                .isEmpty();
+        assertThat(((CommandLine.Outcome.Print) CommandLine.read(List.of("--version"), DROP_IN)).out())
+                .startsWith("etcd Version: 3.3.");
+        write(OWN_DIR + "/member/wal/0.wal", "");
+        assertThat(refusalUnderDropIn(Map.of())).isEmpty();
+        assertThat(refusalUnderDropIn(Map.of(), "--wal-dir=" + root.resolve("unmounted")))
+                .contains(root.resolve("unmounted") + " holds no member");
+    }
+
+    @Test
+    void theRefusalReachesStandardErrorAlthoughTheLogIsAFile() throws IOException {
+        var flags = new ArrayList<>(List.of(FakeMember.arguments(root.resolve(OWN_DIR))));
+        flags.addAll(List.of("--logger=zap", "--log-outputs=" + root.resolve("etcd.log")));
+
+        try (var program = new RunningProgram(flags, DROP_IN)) {
+            program.awaitOutput(REFUSAL);
+        }
+
+        assertThat(root.resolve("etcd.log")).content().contains(REFUSAL);
+        assertThat(root.resolve(OWN_DIR)).doesNotExist();
     }
 
     @ParameterizedTest

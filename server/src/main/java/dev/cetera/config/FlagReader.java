@@ -95,7 +95,7 @@ final class FlagReader {
         } else {
             readFileAndRelease(file, environment);
         }
-        if (isInvokedAsEtcd(environment) && !flags.isSet(MemberSetting.INITIAL_CLUSTER_RELEASE)) {
+        if (defaultsToNewestRelease(environment) && !flags.isSet(MemberSetting.INITIAL_CLUSTER_RELEASE)) {
             flags.putDefault(MemberSetting.INITIAL_CLUSTER_RELEASE.name(), "latest");
         }
         OldNames.resolve(flags, notes);
@@ -123,12 +123,16 @@ final class FlagReader {
         } catch (ConflictException | FatalConfigException _) {
             // --version must succeed in any environment.
         }
-        var defaultRelease = isInvokedAsEtcd(environment) ? Releases.NEWEST : Releases.DEFAULT;
+        var defaultRelease = defaultsToNewestRelease(environment) ? Releases.NEWEST : Releases.DEFAULT;
         return Objects.requireNonNullElse(Releases.byName(name), defaultRelease).text();
     }
 
-    /// Returns whether a package's launcher was invoked as `etcd`, in which case the default release is etcd's
-    /// newest.
+    /// Under the drop-in, the default must be a release that the covered etcd can take back.
+    private static boolean defaultsToNewestRelease(Map<String, String> environment) {
+        return isInvokedAsEtcd(environment) && !"true".equals(environment.get(Product.DROP_IN_VARIABLE));
+    }
+
+    /// Returns whether a package's launcher was invoked as `etcd`.
     private static boolean isInvokedAsEtcd(Map<String, String> environment) {
         return "etcd".equals(environment.get(Product.PROGRAM_VARIABLE));
     }
