@@ -55,6 +55,7 @@ final class V2ProxyStep {
         var listeners = new Listeners(config, eventLoops, () -> Feature.TRUSTED_CA_REQUIRES_CERTS.in(release));
         var tls = new HttpProxy.OutgoingTls(listeners.peerDialTls(), listeners.clientUrlDialTls());
         var addresses = listeners.clientAddresses();
+        listeners.warnIfCaIsNotEnforced();
         var proxy = new HttpProxy(eventLoops, config, addresses, tls, peerUrls(config));
         for (var url : config.addresses().listenClient()) {
             LOG.info("proxy: listening for client requests on " + url);

@@ -39,6 +39,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -60,6 +62,9 @@ public final class Listeners {
     /// Null without `--cluster-ca`. With it, `peers` and `clients` have no files.
     private final @Nullable MemberCertificates memberCertificates;
     private final SeenCertificates seenCertificates = new SeenCertificates(InstantSource.system());
+
+    /// The sides with a listener that requires certificates only from release 3.4 on.
+    private final Set<TlsSide> sidesWithCaOnly = new CopyOnWriteArraySet<>();
 
     /// Created lazily for the first TLS URL.
     private @Nullable ServerTls clientTls;
@@ -182,6 +187,7 @@ public final class Listeners {
                 tls = memberCertificates != null
                         ? memberCertificates.server(Port.PEER, policy, names)
                         : openServerTls(
+                                TlsSide.PEER,
                                 tlsConfig,
                                 url,
                                 new ServerTls.Rules(names, config.security().peerAddress()));
@@ -280,7 +286,7 @@ public final class Listeners {
                     names.equals(AllowedNames.ANY) ? clientTlsConfig : TlsSettings.withClientCertAuth(clientTlsConfig);
             tls = memberCertificates != null
                     ? memberCertificates.server(Port.CLIENT, policy, names)
-                    : openServerTls(tlsConfig, url, new ServerTls.Rules(names, Config.PeerAddress.ANY));
+                    : openServerTls(TlsSide.CLIENT, tlsConfig, url, new ServerTls.Rules(names, Config.PeerAddress.ANY));
             tls = tls.withObserver(seenCertificates::onConnect);
             clientTls = tls;
         }
@@ -340,15 +346,33 @@ public final class Listeners {
         }
     }
 
+    /// Warns of each listener that has a CA file and admits callers without a certificate at the current release.
+    /// Thread-safe.
+    public void warnIfCaIsNotEnforced() {
+        if (trustedCaRequiresCerts.getAsBoolean()) {
+            return;
+        }
+        for (var side : sidesWithCaOnly) {
+            var flagPrefix = side == TlsSide.PEER ? "--peer-" : "--";
+            LOG.warning(flagPrefix + "trusted-ca-file alone requires no certificate at release 3.3, so every "
+                    + (side == TlsSide.PEER ? "peer" : "client") + " is admitted; set " + flagPrefix
+                    + "client-cert-auth to require one");
+        }
+    }
+
     // Shared helpers
 
-    private ServerTls openServerTls(Config.Tls tlsConfig, Url url, ServerTls.Rules rules) throws IOException {
+    private ServerTls openServerTls(TlsSide side, Config.Tls tlsConfig, Url url, ServerTls.Rules rules)
+            throws IOException {
         if (tlsConfig.isEmpty()) {
             throw new IOException(
                     "cannot listen on TLS for " + url.address() + ": KeyFile and CertFile are not presented");
         }
         var tls = ServerTls.open(tlsConfig, policy, rules);
         var enforcingConfig = TlsSettings.withClientCertAuth(tlsConfig);
+        if (!enforcingConfig.equals(tlsConfig) && tlsConfig.authority().isEmpty()) {
+            sidesWithCaOnly.add(side);
+        }
         return enforcingConfig.equals(tlsConfig)
                 ? tls
                 : tls.withOverride(trustedCaRequiresCerts, ServerTls.open(enforcingConfig, policy, rules));

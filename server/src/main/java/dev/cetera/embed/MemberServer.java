@@ -130,6 +130,8 @@ final class MemberServer {
         metrics.files.bindClientCertificates(listeners.seenCertificates()::validityByName);
         listeners.logClientTls();
         serveMetrics(listeners, node);
+        release.onChange(_ -> listeners.warnIfCaIsNotEnforced());
+        listeners.warnIfCaIsNotEnforced();
         var services =
                 new Services(node, limits, metrics, running.services(), certificateAuth(), running.interceptor());
         if (FeatureGate.STOP_GRPC_SERVICE_ON_DEFRAG.isEnabled(config.settings())) {
