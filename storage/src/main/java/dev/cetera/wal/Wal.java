@@ -184,6 +184,12 @@ public final class Wal implements Closeable {
         return WalDirectory.read(disk, dir, start, UnaryOperator.identity(), new LoadPolicy(0, _ -> false));
     }
 
+    /// Reads only the head of the newest segment, so another process may be writing the WAL. Must not be used on a WAL
+    /// that this process has open for writing.
+    public static Metadata readMetadata(Disk disk, Path dir) throws IOException {
+        return WalDirectory.readMetadata(disk, dir);
+    }
+
     /// Returns the reader of the entries after the snapshot from which this WAL was opened.
     public EntryReader reader() {
         return reader;

@@ -162,6 +162,30 @@ final class WalDirectory {
                 || (first > 0 && validSnapshots(disk, dir, segments).contains(mark));
     }
 
+    static Wal.Metadata readMetadata(Disk disk, Path dir) throws IOException {
+        var files = new ArrayList<DiskFile>();
+        try {
+            openForReading(
+                    disk,
+                    dir,
+                    List.of(SegmentName.list(disk, dir, NO_REPAIR_LOG).getLast()),
+                    files);
+            var records = new RecordReader(files);
+            while (records.next() == RecordReader.Step.RECORD) {
+                if (records.type() == RecordType.METADATA) {
+                    return WalCodec.decodeMetadata(records.dataBytes());
+                }
+            }
+            throw records.error("wal: no metadata found").toCorruption("%s");
+        } catch (MalformedException e) {
+            throw new CorruptionException(dir, -1, String.valueOf(e.getMessage()));
+        } catch (WalFormatException e) {
+            throw e.toCorruption("%s");
+        } finally {
+            closeAll(files);
+        }
+    }
+
     static List<Wal.SnapshotMark> validSnapshots(Disk disk, Path dir) throws IOException {
         return validSnapshots(disk, dir, SegmentName.list(disk, dir, NO_REPAIR_LOG));
     }

@@ -673,4 +673,20 @@ class WalTest {
         assertThat(link).isSymbolicLink();
         assertThat(Wal.read(Disk.real(), target, SnapshotMark.NONE).metadata()).isEqualTo(METADATA);
     }
+
+    @Test
+    void theMetadataIsReadFromTheNewestSegmentAlone() throws IOException {
+        try (var wal = Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS)) {
+            wal.append(new HardState(1, 1, 0), entries(1, 4, 600));
+        }
+        var segments =
+                disk.list(DIR).stream().filter(name -> name.endsWith(".wal")).toList();
+        assertThat(segments).hasSizeGreaterThan(1);
+        disk.put(DIR.resolve(segments.getFirst()), new byte[0]);
+
+        assertThat(Wal.readMetadata(disk, DIR)).isEqualTo(METADATA);
+
+        disk.put(DIR.resolve(segments.getLast()), new byte[0]);
+        assertThatThrownBy(() -> Wal.readMetadata(disk, DIR)).hasMessageContaining("no metadata");
+    }
 }
