@@ -28,9 +28,10 @@ import java.util.concurrent.Executors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The doctor's connections to the members of a live cluster. Every request goes to one endpoint and has a timeout.
+/// The connections of an examination to the members of a live cluster. Every request goes to one endpoint and has a
+/// timeout.
 /// Thread-safe.
-final class ClusterClient implements AutoCloseable {
+public final class ClusterClient implements AutoCloseable {
     /// How long a call may wait before the endpoint is tested for a refused connection. The transport reconnects until
     /// the deadline, which would make each stopped member cost the whole timeout.
     private static final Duration FIRST_ATTEMPT_TIMEOUT = Duration.ofMillis(500);
@@ -48,10 +49,10 @@ final class ClusterClient implements AutoCloseable {
     ///
     /// @param state null if the endpoint is unreachable
     /// @param failure why there is no state or no status; empty otherwise
-    record Probe(String endpoint, @Nullable MemberState state, String failure) {}
+    public record Probe(String endpoint, @Nullable MemberState state, String failure) {}
 
     /// Sends the request for one item of [#inParallel].
-    interface Request<T, R> {
+    public interface Request<T, R> {
         R send(T item) throws InterruptedException;
     }
 
@@ -65,7 +66,7 @@ final class ClusterClient implements AutoCloseable {
 
     /// Connects to the cluster. Authentication needs a quorum, so this continues without credentials unless they
     /// are explicitly rejected.
-    static ClusterClient connect(Target target, Duration timeout) throws CommandException {
+    public static ClusterClient connect(Target target, Duration timeout) throws CommandException {
         try {
             try {
                 return new ClusterClient(target, timeout, Rpc.connect(target), "");
@@ -85,19 +86,19 @@ final class ClusterClient implements AutoCloseable {
         return target;
     }
 
-    MemberHttp http() {
+    public MemberHttp http() {
         return http;
     }
 
     /// Returns why logging in failed; empty if it succeeded or was not requested.
-    String loginFailure() {
+    public String loginFailure() {
         return loginFailure;
     }
 
     /// Makes a unary call to one endpoint.
     ///
     /// @throws RpcException if the call fails
-    <Q, A> A call(String endpoint, MethodDescriptor<Q, A> method, Q request) {
+    public <Q, A> A call(String endpoint, MethodDescriptor<Q, A> method, Q request) {
         return rpc.callAt(endpoint, method, request, timeout);
     }
 
@@ -107,7 +108,7 @@ final class ClusterClient implements AutoCloseable {
     }
 
     /// Whether a call failed for lack of a user or a permission.
-    static boolean isDenied(RpcException failure) {
+    public static boolean isDenied(RpcException failure) {
         return isError(
                 failure,
                 Refusal.PERMISSION_DENIED,
@@ -121,7 +122,7 @@ final class ClusterClient implements AutoCloseable {
     }
 
     /// Requests a member's status, metrics and member list.
-    Probe probe(String endpoint) throws InterruptedException {
+    public Probe probe(String endpoint) throws InterruptedException {
         StatusResponse status = null;
         var failure = "";
         try {
@@ -181,7 +182,7 @@ final class ClusterClient implements AutoCloseable {
     }
 
     /// Sends one request for each item concurrently, and returns the results in the order of the items.
-    static <T, R> List<R> inParallel(Collection<T> items, Request<T, R> request) throws InterruptedException {
+    public static <T, R> List<R> inParallel(Collection<T> items, Request<T, R> request) throws InterruptedException {
         var executor = Executors.newFixedThreadPool(
                 MAX_THREADS, Thread.ofPlatform().name("doctor").daemon().factory());
         try {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// @param name the name used in findings
 /// @param status null if the user lacks permission to request it; the accessors then fall back to the metrics
 /// @param members the member's view of the membership; empty if it returned none, as with a learner
-record MemberState(
+public record MemberState(
         long id,
         String name,
         String endpoint,
@@ -23,8 +23,7 @@ record MemberState(
         return new MemberState(memberId, memberName, endpoint, status, metrics, members);
     }
 
-    @Nullable
-    Version release() {
+    public @Nullable Version release() {
         if (status != null) {
             return Version.parse(status.getVersion());
         }
@@ -35,7 +34,7 @@ record MemberState(
     }
 
     /// Returns whether the member is known to have no leader.
-    boolean hasNoLeader() {
+    public boolean hasNoLeader() {
         return status != null
                 ? status.getLeader() == 0
                 : metrics.value("etcd_server_has_leader").orElse(1) == 0;

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -77,6 +78,12 @@ public final class ConnectionDiagnosis {
             var _ = thread.join(Duration.ofNanos(deadline - System.nanoTime()));
         }
         return List.copyOf(results);
+    }
+
+    /// Returns whether a diagnosis shows only that nothing responds, and so no fault of the caller's TLS settings.
+    public static boolean isSilence(String diagnosis) {
+        return Stream.of(ConnectFailures.REFUSED, ConnectFailures.NO_RESPONSE, NO_RESPONSE_MESSAGE)
+                .anyMatch(diagnosis::endsWith);
     }
 
     private boolean usesTls() {

@@ -10,7 +10,9 @@ import io.grpc.Status;
 /// Signals a failed call. The message matches that of etcd's Go client.
 public final class RpcException extends RuntimeException {
     private static final long serialVersionUID = 1;
-    private static final String DEADLINE_EXCEEDED = "context deadline exceeded";
+
+    /// The message of a call that has timed out.
+    public static final String DEADLINE_EXCEEDED = "context deadline exceeded";
 
     RpcException(CallFailure failure) {
         super(goMessage(failure), null, false, false);

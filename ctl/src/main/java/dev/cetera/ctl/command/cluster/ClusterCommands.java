@@ -36,9 +36,21 @@ public final class ClusterCommands {
                     Command.<Session>of(
                                     "status",
                                     "Shows each member's role, health and lag, and what autopilot is doing",
-                                    session -> StatusCommand.run(session))
+                                    session -> StatusCommand.run(session),
+                                    Flag.bool("wide", false, "also show each member's program, and Cetera's commit"))
                             .withDescription("""
                             The exit code is 1 if the cluster has no quorum.
+
+                            """),
+                    Command.<Session>of(
+                                    "check",
+                                    "Checks that the endpoints serve the cluster's data, and that all voters are healthy",
+                                    session -> ClusterCheckCommand.run(session),
+                                    Flag.number("revision", 0, "fail if an endpoint has a lower revision than this"),
+                                    Flag.number("members", 0, "fail if the cluster has another number of members"))
+                            .withDescription("""
+                            It works with etcd and with Cetera, and prints the values for its two options.
+                            The exit code is 1 if the check fails.
 
                             """),
                     Command.<Session>of(

@@ -13,6 +13,7 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.interop.Ceteractl;
 import dev.cetera.lab.tier.Variants;
 import dev.cetera.testkit.TestScope;
 import java.nio.file.Path;
@@ -64,6 +65,8 @@ class DivergenceInteropTest {
             member.awaitHealthy(Cluster.WAIT_TIMEOUT);
             assertThat(Session.anonymous(cluster, member).keys()).containsExactly("first", "second");
         }
+        assertThat(Ceteractl.forMember(cluster.member(0)).run("cluster check").out())
+                .containsPattern("problem: voter m3 .* member has diverged");
     }
 
     /// etcd loses a key that one revision deletes and creates again, if exactly that revision is compacted.
