@@ -13,6 +13,8 @@ public record ClusterStatus(boolean hasQuorum, int failureTolerance, List<Member
     /// @param role `LEADER`, `FOLLOWER` or `LEARNER`
     /// @param health `HEALTHY`, `STARTING`, `LAGGING`, `UNREACHABLE` or `DIVERGED`
     /// @param lag the number of committed entries that it has not applied, or -1 if that is unknown
+    /// @param program `cetera`, `etcd` or `unknown`
+    /// @param commit the commit of a Cetera member or `unknown`; empty for etcd
     /// @param faults each completes the sentence "The member is ..."
     /// @param cas the IDs of the cluster CAs that it trusts, first the one that it uses
     public record Member(
@@ -22,6 +24,8 @@ public record ClusterStatus(boolean hasQuorum, int failureTolerance, List<Member
             String health,
             long lag,
             boolean autopilot,
+            String program,
+            String commit,
             List<String> faults,
             List<String> cas) {}
 }

@@ -38,10 +38,12 @@ public final class ClusterMonitor {
 
     /// The status of a reachable member.
     ///
+    /// @param program `cetera`, `etcd` or `unknown`
     /// @param lag the highest commit index of any member minus this member's applied index
     /// @param quota the backend quota in bytes; 0 if unknown
     public record Status(
             String version,
+            String program,
             boolean hasLeader,
             long revision,
             long raftTerm,
@@ -175,6 +177,7 @@ public final class ClusterMonitor {
         long quota = detailed.dbSizeQuota() > 0 || sample == null ? detailed.dbSizeQuota() : sample.quota();
         return new Status(
                 status.version(),
+                sample == null ? MetricsSample.UNKNOWN_PROGRAM : sample.program(),
                 status.leader() != 0,
                 status.header().revision(),
                 status.raftTerm(),

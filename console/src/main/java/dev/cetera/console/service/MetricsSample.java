@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The series that the console charts, from one response of a member's `/metrics`. Immutable once parsed.
 final class MetricsSample {
+    static final String UNKNOWN_PROGRAM = "unknown";
+
     private static final Pattern BOUND = Pattern.compile("le=\"(\\+Inf|[-+.\\deE]+)\"");
     private static final int MAX_BUCKETS = 200;
     private static final double QUANTILE = 0.99;
@@ -19,6 +21,7 @@ final class MetricsSample {
     private double requests;
     private double leaderChanges;
     private long quota;
+    private String program = UNKNOWN_PROGRAM;
 
     /// A member's request rate and latency quantiles between two samples. A quantile is null if there were no
     /// observations.
@@ -39,6 +42,8 @@ final class MetricsSample {
             case "grpc_server_started_total" -> requests += value;
             case "etcd_server_leader_changes_seen_total" -> leaderChanges = value;
             case "etcd_server_quota_backend_bytes" -> quota = (long) value;
+            case "etcd_server_go_version" ->
+                program = labels.contains("=\"java") ? "cetera" : labels.contains("=\"go") ? "etcd" : UNKNOWN_PROGRAM;
             case "etcd_disk_wal_fsync_duration_seconds_bucket" -> addBucket(fsync, labels, value);
             case "grpc_server_handling_seconds_bucket" -> {
                 if (labels.contains("grpc_type=\"unary\"")) {
@@ -54,6 +59,11 @@ final class MetricsSample {
         if (bound.find() && histogram.size() < MAX_BUCKETS) {
             histogram.merge(Double.valueOf(bound.group(1).replace("+Inf", "Infinity")), count, Double::sum);
         }
+    }
+
+    /// Returns `cetera`, `etcd` or `unknown`, by the runtime that the member names.
+    String program() {
+        return program;
     }
 
     long quota() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.cetera.prometheus.MemberMetrics;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class MetricsSampleTest {
@@ -41,5 +42,15 @@ class MetricsSampleTest {
     void counterResetYieldsNoRates() {
         assertThat(sample(2000, 1, 1, 1).since(sample(0, 100, 9, 9)))
                 .isEqualTo(new MetricsSample.Rates(null, null, null));
+    }
+
+    @Test
+    void theProgramIsKnownOnlyFromItsRuntime() {
+        assertThat(Stream.of("go1.19.8", "java25.0.5", "other").map(runtime -> {
+                    var line = "etcd_server_go_version{server_go_version=\"" + runtime + "\"} 1";
+                    return new MetricsSample(0, line.lines().iterator()).program();
+                }))
+                .containsExactly("etcd", "cetera", "unknown");
+        assertThat(sample(0, 1, 1, 1).program()).isEqualTo("unknown");
     }
 }

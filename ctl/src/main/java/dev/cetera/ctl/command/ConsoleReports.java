@@ -62,6 +62,8 @@ final class ConsoleReports implements AutoCloseable {
                         member.getHealth().name(),
                         member.getLag(),
                         member.getAutopilot(),
+                        ClusterStatusPrinter.program(member),
+                        ClusterStatusPrinter.commit(member),
                         List.copyOf(member.getFaultsList()),
                         member.hasClusterCa() ? ClusterStatusPrinter.trustedCaIds(member.getClusterCa()) : List.of()))
                 .toList();

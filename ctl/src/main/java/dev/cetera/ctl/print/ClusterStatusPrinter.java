@@ -10,9 +10,15 @@ import java.util.stream.Collectors;
 
 /// Formats the result of `cluster status`. Stateless.
 public final class ClusterStatusPrinter {
+    /// Whether the members' programs and commits are printed.
+    public enum Width {
+        NORMAL,
+        WIDE
+    }
+
     private ClusterStatusPrinter() {}
 
-    public static Printable status(ClusterStatusResponse status) {
+    public static Printable status(ClusterStatusResponse status, Width width) {
         boolean clusterCa = status.getMembersList().stream().anyMatch(MemberStatus::hasClusterCa);
         var table = new Columns<MemberStatus>()
                 .add("ID", member -> Long.toHexString(member.getID()))
@@ -21,6 +27,8 @@ public final class ClusterStatusPrinter {
                 .add("Health", member -> lowerCaseName(member.getHealth()))
                 .add("Lag", member -> member.getLag() < 0 ? "unknown" : member.getLag())
                 .add("Autopilot", ClusterStatusPrinter::autopilot)
+                .addIf(width == Width.WIDE, "Program", ClusterStatusPrinter::program)
+                .addIf(width == Width.WIDE, "Commit", member -> escape(commit(member)))
                 .addIf(
                         clusterCa,
                         "Uses CA",
@@ -55,11 +63,24 @@ public final class ClusterStatusPrinter {
                     }
                 })
                 .withTable(table)
-                .withJson(() -> json(status));
+                .withJson(() -> json(status, width));
     }
 
     private static String autopilot(MemberStatus member) {
         return member.getHealth() == MemberStatus.Health.UNREACHABLE ? "unknown" : member.getAutopilot() ? "on" : "off";
+    }
+
+    /// Returns `cetera`, `etcd` or `unknown`.
+    public static String program(MemberStatus member) {
+        return member.getProgram() == MemberStatus.Program.UNRECOGNIZED
+                ? "unknown"
+                : lowerCaseName(member.getProgram());
+    }
+
+    /// Returns the commit of a Cetera member or `unknown`, and an empty string for etcd.
+    public static String commit(MemberStatus member) {
+        boolean isUnknown = member.getCommit().isEmpty() && member.getProgram() != MemberStatus.Program.ETCD;
+        return isUnknown ? "unknown" : member.getCommit();
     }
 
     public static List<String> trustedCaIds(ClusterCaStatus ca) {
@@ -75,9 +96,9 @@ public final class ClusterStatusPrinter {
     }
 
     /// Unlike etcdctl's formats, it keeps zero values and names the enum constants.
-    private static String json(ClusterStatusResponse status) {
+    private static String json(ClusterStatusResponse status, Width width) {
         var members = status.getMembersList().stream()
-                .map(ClusterStatusPrinter::json)
+                .map(member -> json(member, width))
                 .collect(Collectors.joining(",", "[", "]"));
         return new JsonPrinter()
                 .open()
@@ -95,7 +116,7 @@ public final class ClusterStatusPrinter {
                 .toString();
     }
 
-    private static String json(MemberStatus member) {
+    private static String json(MemberStatus member, Width width) {
         var json = new JsonPrinter()
                 .open()
                 .name("id")
@@ -112,6 +133,9 @@ public final class ClusterStatusPrinter {
                 .raw(member.getAutopilot())
                 .name("clientURLs")
                 .raw(jsonArray(member.getClientURLsList()));
+        if (width == Width.WIDE) {
+            json.name("program").text(program(member)).name("commit").text(commit(member));
+        }
         if (member.getFaultsCount() > 0) {
             json.name("faults").raw(jsonArray(member.getFaultsList()));
         }

@@ -2,6 +2,7 @@ package dev.cetera.node.autopilot;
 
 import dev.cetera.api.ceterapb.ClusterStatusResponse;
 import dev.cetera.api.ceterapb.MemberReport;
+import dev.cetera.api.ceterapb.MemberStatus;
 import dev.cetera.api.ceterapb.SelfCheck;
 import dev.cetera.cluster.Member;
 import dev.cetera.config.Clustering;
@@ -14,6 +15,7 @@ import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.version.Feature;
+import dev.cetera.version.Product;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -27,6 +29,8 @@ import java.util.stream.Stream;
 /// Reports this member's state to its peers, and collects theirs. It also works without `--autopilot`, for the cluster
 /// status. Thread-safe.
 public final class Observer {
+    private static final String COMMIT = Product.knownCommit();
+
     private final MemberState state;
     private final BooleanSupplier isPublished;
     private final BooleanSupplier isBehind;
@@ -87,6 +91,8 @@ public final class Observer {
         return report.setState(MemberReport.State.RUNNING)
                 .setID(state.memberId())
                 .setName(config.name())
+                .setProgram(MemberStatus.Program.CETERA)
+                .setCommit(COMMIT)
                 .setAutopilot(config.settings().get(MemberSetting.AUTOPILOT))
                 .setLeader(state.status().leader())
                 .setAppliedIndex(state.appliedIndex())

@@ -46,7 +46,9 @@ final class StatusResponses {
         var status = MemberStatus.newBuilder();
         var report = observed.report();
         if (report != null) {
-            status.addAllFaults(report.getFaultsList());
+            status.addAllFaults(report.getFaultsList())
+                    .setProgram(report.getProgram())
+                    .setCommit(report.getCommit());
         }
         if (report != null && report.hasClusterCa()) {
             status.setClusterCa(report.getClusterCa());

@@ -1,11 +1,13 @@
 package dev.cetera.peer.client;
 
+import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import dev.cetera.api.ceterapb.JoinRequest;
 import dev.cetera.api.ceterapb.JoinResponse;
 import dev.cetera.api.ceterapb.MemberReport;
+import dev.cetera.api.ceterapb.MemberStatus.Program;
 import dev.cetera.cluster.Member;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.prometheus.MemberMetrics;
@@ -50,11 +52,34 @@ final class AutopilotClient {
     CompletableFuture<MemberReport> report(Member member) {
         return HttpPeerClient.tryInOrder(member.peerUrls(), 0, this::report, new PeerException("it has no peer URL"))
                 .thenCompose(report -> report.getID() != 0
-                        ? CompletableFuture.completedFuture(report)
-                        : metrics.metrics(member).handle((scraped, error) -> {
-                            var fallbackReport = FALLBACK_REPORT.toBuilder().setID(member.id());
-                            return (error == null ? withMetrics(fallbackReport, scraped) : fallbackReport).build();
-                        }));
+                        ? CompletableFuture.completedFuture(
+                                report.toBuilder().setProgram(Program.CETERA).build())
+                        : fallbackReport(member));
+    }
+
+    private CompletableFuture<MemberReport> fallbackReport(Member member) {
+        return metrics.metrics(member)
+                .handle((scraped, error) -> {
+                    var report = FALLBACK_REPORT.toBuilder().setID(member.id());
+                    return error == null ? withMetrics(report, scraped) : report;
+                })
+                .thenCombine(
+                        program(member),
+                        (report, program) -> report.setProgram(program).build());
+    }
+
+    /// Every build of Cetera names itself at `/version` of the peer port. The future never fails.
+    private CompletableFuture<Program> program(Member member) {
+        return HttpPeerClient.tryInOrder(
+                        member.peerUrls(), 0, url -> version(url, Map.of()), new PeerException("it has no peer URL"))
+                .thenApply(response -> {
+                    var fields = JsonParser.parseString(response.text()).getAsJsonObject();
+                    if (fields.has("program")) {
+                        return Program.CETERA;
+                    }
+                    return fields.has("etcdserver") ? Program.ETCD : Program.UNKNOWN;
+                })
+                .exceptionally(_ -> Program.UNKNOWN);
     }
 
     private static MemberReport.Builder withMetrics(MemberReport.Builder report, MemberMetrics metrics) {
@@ -69,18 +94,12 @@ final class AutopilotClient {
 
     /// A waiting member reads the header of any request but that for its report, and responds with 503.
     CompletableFuture<Void> announce(String url, List<String> ownUrls) {
-        var headers = Map.of("X-PeerURLs", String.join(",", ownUrls));
+        return version(url, Map.of("X-PeerURLs", String.join(",", ownUrls))).thenAccept(_ -> {});
+    }
+
+    private CompletableFuture<PeerHttpClient.Response> version(String url, Map<String, String> headers) {
         return http.execute(new PeerHttpClient.Call(
-                        HttpMethod.GET,
-                        url,
-                        "/version",
-                        "",
-                        ByteString.EMPTY,
-                        0,
-                        MAX_RESPONSE_BYTES,
-                        TIMEOUT_NANOS,
-                        headers))
-                .thenAccept(_ -> {});
+                HttpMethod.GET, url, "/version", "", ByteString.EMPTY, 0, MAX_RESPONSE_BYTES, TIMEOUT_NANOS, headers));
     }
 
     CompletableFuture<JoinResponse> join(String url, JoinRequest request) {

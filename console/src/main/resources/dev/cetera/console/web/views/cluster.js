@@ -10,7 +10,7 @@ import { Compact, Defragment, Disarm, MoveLeader } from "./maintenance.js";
 import { healthOf, isDenied, membersCard } from "./members.js";
 import { ReadFailure } from "./scope.js";
 
-/** @typedef {{version: string, hasLeader: boolean, revision: number, raftTerm: number, lag: number, dbSize: number, dbSizeInUse: number, quota: number}} Status */
+/** @typedef {{version: string, program: string, hasLeader: boolean, revision: number, raftTerm: number, lag: number, dbSize: number, dbSizeInUse: number, quota: number}} Status */
 /** @typedef {{id: string, name: string, endpoint: string, role: "LEADER" | "FOLLOWER" | "LEARNER", status: Status | null, problem: {reason: string, message: string} | null}} Member */
 /** @typedef {{member: string, kind: string}} Alarm */
 /** @typedef {Record<"requests" | "latency" | "fsync" | "leaderChanges" | "roundTrip", number | null>} Reading */

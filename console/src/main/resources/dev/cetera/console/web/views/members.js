@@ -5,7 +5,7 @@ import { badge, card, dataTable, meter } from "../widgets.js";
 
 /** @typedef {import("./cluster.js").Member} Member */
 /** @typedef {import("./cluster.js").Status} Status */
-/** @typedef {{id: string, health: string, autopilot: boolean, faults: string[], cas: string[]}} AssessedMember */
+/** @typedef {{id: string, health: string, autopilot: boolean, program: string, commit: string, faults: string[], cas: string[]}} AssessedMember */
 /** @typedef {{hasQuorum: boolean, failureTolerance: number, members: AssessedMember[], activities: string[]}} Assessment */
 
 const ROLES = { LEADER: "Leader", FOLLOWER: "Follower", LEARNER: "Learner" };
@@ -33,6 +33,16 @@ export function healthOf({ id, status, problem }, assessment) {
   return { tone: HEALTH_TONES[health] ?? "", label: capitalized(health.toLowerCase()), faults };
 }
 
+/**
+ * @param {Status} status
+ * @param {AssessedMember | undefined} assessed
+ */
+function programOf(status, assessed) {
+  const { program, commit } = assessed && assessed.program !== "unknown" ? assessed : { program: status.program, commit: "unknown" };
+  if (program === "cetera") return commit === "unknown" ? "Cetera, commit unknown" : `Cetera ${commit}`;
+  return program === "etcd" ? "etcd" : "Program unknown";
+}
+
 /** @param {Status} status */
 function backend({ dbSize, dbSizeInUse, quota }) {
   const used = quota ? dbSize / quota : 0;
@@ -51,7 +61,8 @@ function backend({ dbSize, dbSizeInUse, quota }) {
 export function membersCard({ members, alarms }, assessment, actionsOf) {
   const rows = members.map((member, index) => {
     const { id, name, endpoint, role, status, problem } = member;
-    const { autopilot = false, cas = [] } = assessment?.members.find((assessed) => assessed.id === id) ?? {};
+    const assessed = assessment?.members.find((other) => other.id === id);
+    const { autopilot = false, cas = [] } = assessed ?? {};
     const { tone, label, faults } = healthOf(member, assessment);
     return tr(
       { key: id },
@@ -61,7 +72,7 @@ export function membersCard({ members, alarms }, assessment, actionsOf) {
       status
         ? [
             td("", badge(role === "LEADER" ? "accent" : "", ROLES[role]), autopilot && div("muted small", "Autopilot")),
-            td("", status.version),
+            td("", status.version, div("muted small nowrap", programOf(status, assessed))),
             td("right", number(status.lag)),
             backend(status),
             td("right nowrap", actionsOf(member)),

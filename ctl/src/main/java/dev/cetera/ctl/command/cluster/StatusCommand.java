@@ -27,7 +27,9 @@ final class StatusCommand {
             requireLeader(session, e);
             throw e;
         }
-        session.print(ClusterStatusPrinter.status(status));
+        var width =
+                session.flags().isTrue("wide") ? ClusterStatusPrinter.Width.WIDE : ClusterStatusPrinter.Width.NORMAL;
+        session.print(ClusterStatusPrinter.status(status, width));
         if (!status.getHasQuorum()) {
             throw CommandException.alreadyReported(ExitCode.ERROR);
         }
