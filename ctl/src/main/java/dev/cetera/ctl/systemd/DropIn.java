@@ -1,0 +1,100 @@
+package dev.cetera.ctl.systemd;
+
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// A unit's own copy of `use-cetera.conf`, which mounts the package's forwarder over etcd's program. Immutable.
+///
+/// A disabled copy has another suffix, so that it can be enabled again with the operator's edits.
+public record DropIn(DropInDirectory directory) {
+    public static final String NAME = "use-cetera.conf";
+
+    /// The drop-in that replaces a unit's command line.
+    public static final String EARLIER_NAME = "replace-etcd.conf";
+
+    private static final String DISABLED_NAME = NAME + ".disabled";
+    private static final String FORWARDER = "/usr/lib/cetera/lib/etcd-forwarder";
+    private static final Path TEMPLATE = Path.of("/usr/share/cetera", NAME);
+    private static final Pattern MOUNT = Pattern.compile("(?m)^(BindReadOnlyPaths=-?" + FORWARDER + ":)([^\\s:]+)");
+
+    /// Excludes what a unit file would have to quote.
+    private static final Pattern PLAIN_PATH = Pattern.compile("[^\\s\\p{Cc}:%\"'\\\\]+");
+
+    /// Finds the copy that systemd has loaded for a unit, or else the place for one.
+    public static DropIn of(Unit unit, UnitState state) {
+        var ownDirectories =
+                state.words("Names").stream().map(name -> name + ".d").toList();
+        return new DropIn(state.dropIns().stream()
+                .filter(file -> ownDirectories.stream().anyMatch(directory -> file.endsWith(directory + "/" + NAME)))
+                .map(file -> new DropInDirectory(file.resolveSibling(".").normalize()))
+                .findFirst()
+                .orElse(DropInDirectory.of(unit)));
+    }
+
+    /// Returns the program that the forwarder covers at the unit's next start.
+    public static Optional<Path> coveredProgram(UnitState state) {
+        return state.words("BindReadOnlyPaths").stream()
+                .map(mount -> List.of(mount.replaceFirst("^-", "").split(":", -1)))
+                .filter(mount -> mount.size() > 1 && mount.getFirst().equals(FORWARDER))
+                .map(mount -> Path.of(mount.get(1)))
+                .findFirst();
+    }
+
+    /// Returns the commands that run before the unit's start, except that of the drop-in.
+    public static List<String> otherCommandsBeforeStart(UnitState state) {
+        return state.commandsBeforeStart().stream()
+                .filter(command -> !command.contains(" [ -e " + FORWARDER + " ] || "))
+                .toList();
+    }
+
+    /// Fails unless the drop-in can cover a program.
+    public static void requireInstallable(Path program) throws CommandException {
+        if (!Files.exists(TEMPLATE) || !Files.exists(Path.of(FORWARDER))) {
+            throw new CommandException(
+                    ExitCode.ERROR,
+                    FORWARDER + " or " + TEMPLATE + " is missing; install Cetera's Debian package or RPM");
+        }
+        if (!PLAIN_PATH.matcher(program.toString()).matches()) {
+            throw new CommandException(
+                    ExitCode.ERROR,
+                    "the drop-in cannot cover a path with a blank, a quote, ':', '%' or '\\': " + program);
+        }
+    }
+
+    public Path file() {
+        return directory.path().resolve(NAME);
+    }
+
+    public boolean exists() {
+        return directory.has(NAME);
+    }
+
+    /// Makes the unit's next start run Cetera. An existing copy keeps its other settings.
+    public void install(Path program) throws CommandException, IOException, InterruptedException {
+        if (!exists() && directory.has(DISABLED_NAME)) {
+            directory.rename(DISABLED_NAME, NAME);
+        }
+        var mount = MOUNT.matcher(exists() ? directory.read(NAME) : Files.readString(TEMPLATE));
+        directory.write(NAME, mount.replaceFirst("$1" + Matcher.quoteReplacement(program.toString())));
+        Unit.reload();
+    }
+
+    /// Makes the unit's next start run etcd.
+    public void disable() throws CommandException, IOException, InterruptedException {
+        if (exists()) {
+            directory.rename(NAME, DISABLED_NAME);
+        }
+        Unit.reload();
+    }
+
+    public void deleteDisabledCopy() throws IOException {
+        directory.delete(DISABLED_NAME);
+    }
+}

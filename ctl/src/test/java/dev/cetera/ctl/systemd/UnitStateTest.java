@@ -1,0 +1,52 @@
+package dev.cetera.ctl.systemd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+class UnitStateTest {
+    @Test
+    void theCommandsBeforeTheStartAreListedWithoutThatOfTheDropIn() {
+        var state = UnitState.parse("""
+                ExecCondition={ path=/bin/test ; argv[]=/bin/test a=b ; ignore_errors=no ; pid=0 }
+                ExecStartPre={ path=/bin/sh ; argv[]=/bin/sh -c one
+                DISK=two ; ignore_errors=yes ; pid=0 }
+                ExecStartPre={ path=/bin/sh ; argv[]=/bin/sh -c [ -e /usr/lib/cetera/lib/etcd-forwarder ] || exit 1 ; ignore_errors=no }
+                Id=etcd.service
+                """);
+
+        assertThat(DropIn.otherCommandsBeforeStart(state))
+                .containsExactly("ExecCondition=/bin/test a=b", "ExecStartPre=/bin/sh -c one\nDISK=two");
+        assertThat(UnitState.parse("ExecStartPre=\n").commandsBeforeStart()).isEmpty();
+    }
+
+    @Test
+    void quotedNamesAreUnquoted() {
+        assertThat(UnitState.parse("RequiredBy=a.service \"b\\\\x2dc.service\"\nBoundBy=\n")
+                        .directDependents())
+                .containsExactly("a.service", "b\\x2dc.service");
+    }
+
+    @Test
+    void onlyTheForwardersMountCoversAProgram() {
+        var mounts = "BindReadOnlyPaths=/a:/b:rbind -/usr/lib/cetera/lib/etcd-forwarder:/opt/etcd:rbind\n";
+
+        assertThat(DropIn.coveredProgram(UnitState.parse(mounts))).contains(Path.of("/opt/etcd"));
+        assertThat(DropIn.coveredProgram(UnitState.parse("BindReadOnlyPaths=/a:/b:rbind\n")))
+                .isEmpty();
+    }
+
+    @Test
+    void theDropInOfAnAliasIsTheUnitsOwnAndThatOfATemplateIsNot() {
+        var unit = new Unit("etcd@1.service");
+        var names = "Names=etcd@1.service store.service\nDropInPaths=/run/systemd/system/%s.d/use-cetera.conf\n";
+
+        assertThat(DropIn.of(unit, UnitState.parse(names.formatted("store.service")))
+                        .file())
+                .hasToString("/run/systemd/system/store.service.d/use-cetera.conf");
+        assertThat(DropIn.of(unit, UnitState.parse(names.formatted("etcd@.service")))
+                        .file())
+                .hasToString("/etc/systemd/system/etcd@1.service.d/use-cetera.conf");
+    }
+}
