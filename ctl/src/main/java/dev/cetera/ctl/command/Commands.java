@@ -17,6 +17,7 @@ import dev.cetera.ctl.command.kv.LeaseCommands;
 import dev.cetera.ctl.command.kv.MirrorCommand;
 import dev.cetera.ctl.command.kv.TxnCommand;
 import dev.cetera.ctl.command.kv.WatchCommand;
+import dev.cetera.ctl.command.service.ServiceCommands;
 import dev.cetera.ctl.command.storage.BackupCommands;
 import dev.cetera.ctl.command.storage.DefragCommand;
 import dev.cetera.ctl.command.storage.MigrateCommand;
@@ -68,6 +69,7 @@ public final class Commands {
                     DowngradeCommands.DOWNGRADE,
                     ClusterCommands.CLUSTER,
                     ClusterCommands.TOP,
+                    ServiceCommands.SERVICE,
                     CaCommands.CA,
                     SnapshotCommands.HASHKV,
                     Command.of(

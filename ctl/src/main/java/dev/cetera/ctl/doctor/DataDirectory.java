@@ -29,11 +29,11 @@ public record DataDirectory(Path path, Path wal) {
         return new DataDirectory(path, path.resolve("member/wal"));
     }
 
-    Path snap() {
+    public Path snap() {
         return path.resolve("member/snap");
     }
 
-    Path backend() {
+    public Path backend() {
         return snap().resolve("db");
     }
 

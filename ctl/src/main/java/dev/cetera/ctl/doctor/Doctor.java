@@ -100,4 +100,9 @@ public final class Doctor {
         }
         return findings.sorted();
     }
+
+    /// Returns the name under which findings report the member of a stopped directory. It reads all its files.
+    public static String memberName(DataDirectory directory) throws IOException {
+        return StoppedMember.read(directory, null).name();
+    }
 }

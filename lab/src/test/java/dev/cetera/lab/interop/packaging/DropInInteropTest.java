@@ -1,8 +1,13 @@
 package dev.cetera.lab.interop.packaging;
 
+import static dev.cetera.lab.interop.packaging.EtcdUnit.CETERA;
+import static dev.cetera.lab.interop.packaging.EtcdUnit.DATA_DIR;
+import static dev.cetera.lab.interop.packaging.EtcdUnit.ETCD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.testkit.TestScope;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -11,128 +16,38 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Replaces Debian's etcd under systemd by the [Manual], also with steps that are skipped or repeated.
+/// What the drop-ins do to a unit of etcd under systemd, also if they are copied by hand.
 @Tag("interop")
 @Tag("release")
 class DropInInteropTest {
-    private static final String CETERA = "Cetera";
-    private static final String NOT_CETERA = "not Cetera";
-    private static final String DEBIAN_PROGRAM = "/usr/bin/etcd";
-    private static final String DATA_DIR = "/var/lib/etcd/default";
     private static final String COPY_DROP_IN =
             "install -D -m 644 -t /etc/systemd/system/etcd.service.d /usr/share/cetera/$1.conf";
-
-    /// Where a unit has etcd's program and settings.
-    enum Shape {
-        /// The unit of `etcd-server`.
-        DEBIAN(DEBIAN_PROGRAM, ""),
-        /// As with Kubespray.
-        VARIABLES("/usr/local/bin/etcd", """
-                EnvironmentFile=/etc/etcd.env
-                ExecStart=/usr/local/bin/etcd
-                Restart=always
-                RestartSec=1s
-                """),
-        /// As in Kubernetes the Hard Way.
-        FLAGS("/usr/local/bin/etcd", """
-                ExecStart=/usr/local/bin/etcd --name s1 --data-dir=/var/lib/etcd/default
-                Restart=on-failure
-                """),
-        /// As with Pigsty.
-        CONFIG_FILE(DEBIAN_PROGRAM, """
-                User=etcd
-                ExecStart=/usr/bin/etcd --config-file /etc/etcd.yml
-                Restart=always
-                """),
-        /// A script adds the flags, and runs a link to the program.
-        SCRIPT("/usr/local/bin/etcd-link", """
-                ExecStart=/usr/local/bin/start-etcd
-                """);
-
-        final String program;
-        final String settings;
-
-        Shape(String program, String settings) {
-            this.program = program;
-            this.settings = settings;
-        }
-    }
 
     @RegisterExtension
     final TestScope scope = new TestScope();
 
     private Sandbox sandbox;
-    private Manual manual;
+    private EtcdUnit unit;
     private Service service;
 
     @BeforeEach
     void boot() throws Exception {
         sandbox = scope.closing(Sandbox.withSystemd(scope.directory()));
-        manual = new Manual(sandbox);
-        service = new Service(sandbox, "etcd");
-        sandbox.run("rm -rf /var/lib/etcd/*");
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void theMoveAndTheWayBackKeepTheDataAndTheUnitsSettings(Shape shape) throws Exception {
-        DebianInteropTest.install(sandbox);
-        var noted = startEtcd(shape);
-        var restartSettings = "systemctl show --property=Restart,RestartUSec,User etcd";
-        var settingsOfEtcd = sandbox.run(restartSettings);
-
-        assertThat(manual.move(shape.program)).as("%s", service.journal()).isEqualTo(CETERA);
-
-        assertThat(manual.passesCheck(noted)).isTrue();
-        assertThat(sandbox.run(restartSettings)).isEqualTo(settingsOfEtcd);
-        assertThat(sandbox.run("$1 --version", shape.program)).doesNotContain(CETERA);
-        if (service.property("Restart").equals("always")) {
-            var pid = service.pid();
-            sandbox.run("kill -TERM $1", pid);
-            service.awaitSuccessor(pid);
-        }
-        sandbox.run("etcdctl put key2 cetera");
-
-        assertThat(manual.goBack(DATA_DIR)).isEqualTo(NOT_CETERA);
-
-        assertThat(manual.passesCheck(noted)).isTrue();
-        assertThat(values()).isEqualTo("etcd\ncetera");
+        unit = new EtcdUnit(sandbox);
+        service = unit.service();
     }
 
     @ParameterizedTest
     @EnumSource(names = {"FLAGS", "CONFIG_FILE"})
-    void anUneditedDropInServesTheDataAndTheManualShowsByWhichProgram(Shape shape) throws Exception {
+    void anUneditedDropInServesTheDataByOneOfThePrograms(Shape shape) throws Exception {
         DebianInteropTest.install(sandbox);
-        var _ = startEtcd(shape);
+        unit.startEtcd(shape);
 
         sandbox.run(COPY_DROP_IN, "use-cetera");
         service.restart();
 
-        assertThat(values()).isEqualTo("etcd");
-        assertThat(manual.runningProgram()).isEqualTo(shape.program.equals(DEBIAN_PROGRAM) ? CETERA : NOT_CETERA);
-    }
-
-    @Test
-    void wrongOrRepeatedStepsLeaveAProgramThatServesTheData() throws Exception {
-        DebianInteropTest.install(sandbox);
-        var _ = startEtcd(Shape.SCRIPT);
-
-        assertThat(manual.move("/usr/local/bin/start-etcd")).isEqualTo(NOT_CETERA);
-        assertThat(manual.move("/usr/bin/missing")).isEqualTo(NOT_CETERA);
-        sandbox.run("test ! -e /usr/bin/missing");
-        sandbox.run("echo ExecStartPre=/bin/true >>/etc/systemd/system/etcd.service");
-        assertThat(manual.move(Shape.SCRIPT.program))
-                .as("with a command that may mount")
-                .isEqualTo(NOT_CETERA);
-        sandbox.run("sed -i /ExecStartPre/d /etc/systemd/system/etcd.service");
-
-        assertThat(manual.move(Shape.SCRIPT.program)).isEqualTo(CETERA);
-        assertThat(manual.move(Shape.SCRIPT.program)).isEqualTo(CETERA);
-
-        assertThat(manual.goBack("/srv/missing")).isEqualTo(CETERA);
-        sandbox.run("ceteractl cluster upgrade 3.5");
-        assertThat(manual.goBack(DATA_DIR)).as("without the downgrade").isEqualTo(CETERA);
-        assertThat(values()).isEqualTo("etcd");
+        assertThat(unit.values()).isEqualTo("etcd");
+        assertThat(unit.program()).isEqualTo(shape.program.equals(Shape.DEBIAN.program) ? CETERA : ETCD);
     }
 
     @Test
@@ -146,18 +61,18 @@ class DropInInteropTest {
                 "download",
                 "etcd-server");
         DebianInteropTest.install(sandbox, Packages.copyOfEarlierCommit(".deb", scope.directory()));
-        var _ = startEtcd(Shape.DEBIAN);
-        assertThat(manual.move(DEBIAN_PROGRAM)).isEqualTo(CETERA);
+        unit.startEtcd(Shape.DEBIAN);
+        unit.takeOver();
 
         var pid = service.pid();
         sandbox.run("systemctl enable etcd; dpkg --install /shared/etcd-server_*.deb");
         service.awaitSuccessor(pid);
-        assertThat(manual.runningProgram()).isEqualTo(CETERA);
+        assertThat(unit.program()).isEqualTo(CETERA);
 
         DebianInteropTest.install(sandbox);
         service.restart();
-        assertThat(manual.runningProgram()).isEqualTo(CETERA);
-        assertThat(values()).isEqualTo("etcd");
+        assertThat(unit.program()).isEqualTo(CETERA);
+        assertThat(unit.values()).isEqualTo("etcd");
 
         pid = service.pid();
         sandbox.run("apt-get purge --yes cetera");
@@ -166,15 +81,15 @@ class DropInInteropTest {
 
         DebianInteropTest.install(sandbox);
         service.restart();
-        assertThat(values()).isEqualTo("etcd");
+        assertThat(unit.values()).isEqualTo("etcd");
     }
 
     @Test
-    void aNewClusterHasRelease33AndRestartsAfterAnExitCodeWithAPause() throws Exception {
+    void aMemberRestartsAfterAnExitCodeWithAPause() throws Exception {
         DebianInteropTest.install(sandbox);
         sandbox.run("echo CETERA_JAVA_OPTS=-Xmx128m >>/etc/default/etcd");
-        assertThat(manual.move(DEBIAN_PROGRAM)).isEqualTo(CETERA);
-        assertThat(sandbox.run("curl -s 127.0.0.1:2379/version")).contains("\"etcdserver\":\"3.3.");
+        unit.startEtcd(Shape.DEBIAN);
+        unit.takeOver();
 
         sandbox.run("""
                 name=$(printf %01000d 0)
@@ -208,60 +123,15 @@ class DropInInteropTest {
     }
 
     @Test
-    void threeVotersAndALearnerLoseNoAcknowledgedWrite() throws Exception {
-        DebianInteropTest.install(sandbox);
-        var cluster = "s1=http://localhost:2380,s2=http://localhost:22380,s3=http://localhost:32380";
-        startOtherMember("2", cluster, "new");
-        startOtherMember("3", cluster, "new");
-        sandbox.run("printf '%s\\n' ETCD_NAME=s1 ETCD_INITIAL_CLUSTER=$1 >>/etc/default/etcd", cluster);
-        service.restart();
-        var writer = sandbox.start("""
-                for ((i = 0; ; i++)); do
-                  [ ! -e /tmp/stop ] || exit 0
-                  ! etcdctl --endpoints localhost:2379,localhost:22379,localhost:32379 put key/$i v >&2 || echo key/$i
-                  sleep 0.05
-                done
-                """);
-        service.await("three healthy members", () -> manual.passesCheck(new Manual.Noted(2, 3)));
-        service.await(
-                "a learner",
-                () -> sandbox.start("etcdctl member add s4 --learner --peer-urls http://localhost:42380")
-                                .exitCode()
-                        == 0);
-        startOtherMember("4", cluster + ",s4=http://localhost:42380", "existing");
-        service.await("its start", () -> sandbox.run("etcdctl member list").contains("42379"));
-        var noted = manual.note();
-
-        assertThat(manual.move(DEBIAN_PROGRAM)).isEqualTo(CETERA);
-        service.await("the check", () -> manual.passesCheck(noted));
-        assertThat(manual.note().revision()).isGreaterThan(noted.revision());
-        assertThat(manual.goBack(DATA_DIR)).isEqualTo(NOT_CETERA);
-        service.await("the check", () -> manual.passesCheck(noted));
-
-        sandbox.run("touch /tmp/stop");
-        var acknowledged = writer.result().lines().toList();
-        for (var port : List.of("2379", "22379", "32379")) {
-            assertThat(sandbox.run("etcdctl --endpoints localhost:$1 get --prefix key/ --keys-only", port)
-                            .lines())
-                    .containsAll(acknowledged);
-        }
-    }
-
-    @Test
     void anEditedCopyOfTheEarlierDropInOutlastsAnUpgradeAndTheCheckDetectsAnUneditedOne() throws Exception {
         DebianInteropTest.install(sandbox, Packages.copyOfEarlierCommit(".deb", scope.directory()));
-        var noted = startEtcd(Shape.FLAGS);
+        unit.startEtcd(Shape.FLAGS);
 
         sandbox.run(COPY_DROP_IN, "replace-etcd");
         service.restart();
-        assertThat(manual.passesCheck(noted)).as("a lower revision").isFalse();
-        assertThat(manual.passesCheck(new Manual.Noted(1, 1)))
-                .as("only v2 keys")
-                .isFalse();
+        assertThat(check("--revision 2 --members 1")).contains("its revision is 1, below 2");
         sandbox.run("etcdctl put empty cluster");
-        assertThat(manual.passesCheck(new Manual.Noted(2, 3)))
-                .as("fewer members")
-                .isFalse();
+        assertThat(check("--revision 2 --members 3")).contains("its number of members is 1, not 3");
 
         sandbox.run(
                 "sed -i \"s|.DAEMON_ARGS|--name s1 --data-dir=$1|\" /etc/systemd/system/etcd.service.d/replace-etcd.conf",
@@ -269,47 +139,82 @@ class DropInInteropTest {
         service.restart();
         DebianInteropTest.install(sandbox);
         service.restart();
-        assertThat(manual.runningProgram()).isEqualTo(CETERA);
-        assertThat(manual.passesCheck(noted)).isTrue();
+        assertThat(unit.program()).isEqualTo(CETERA);
+        assertThat(check("--revision 2 --members 1")).endsWith("passed");
+        assertThat(unit.run("take-over --yes").succeeded()).contains("already runs Cetera");
+        unit.assertRefuses("hand-back --yes", "has replace-etcd.conf", "Move back by hand");
 
         sandbox.run(COPY_DROP_IN, "use-cetera");
         sandbox.run("sed -i s,:/usr/bin/,:/usr/lib/cetera/bin/, /etc/systemd/system/etcd.service.d/use-cetera.conf");
         assertThat(service.failToStart()).contains("the forwarder covers Cetera's own program");
-
-        assertThat(manual.goBack(DATA_DIR)).as("with the earlier drop-in").isEqualTo(CETERA);
-        sandbox.run("rm /etc/systemd/system/etcd.service.d/replace-etcd.conf");
-        assertThat(manual.goBack(DATA_DIR)).isEqualTo(NOT_CETERA);
-        assertThat(values()).isEqualTo("etcd");
     }
 
-    private void startOtherMember(String number, String cluster, String state) throws Exception {
-        var _ = sandbox.start("""
-                client=http://localhost:${1}2379 peer=http://localhost:${1}2380
-                exec etcd --name s$1 --data-dir /srv/s$1 --initial-cluster $2 --initial-cluster-state $3 \
-                  --listen-client-urls $client --advertise-client-urls $client \
-                  --listen-peer-urls $peer --initial-advertise-peer-urls $peer
-                """, number, cluster, state);
-    }
-
-    /// Starts a single etcd member, and writes a key.
-    private Manual.Noted startEtcd(Shape shape) throws Exception {
-        sandbox.run("""
-                cp /usr/bin/etcd /usr/local/bin
-                ln -s etcd /usr/local/bin/etcd-link
-                printf '#!/bin/sh\\nexec etcd-link --data-dir=%s\\n' "$1" >/usr/local/bin/start-etcd
-                chmod +x /usr/local/bin/start-etcd
-                echo "ETCD_DATA_DIR=$1" >/etc/etcd.env
-                echo "data-dir: $1" >/etc/etcd.yml
-                [ -z "$2" ] || printf '[Service]\\nType=notify\\n%s' "$2" >/etc/systemd/system/etcd.service
-                """, DATA_DIR, shape.settings);
+    @Test
+    void anEmptiedDirectoryBootstrapsOnlyWithAnInitialRelease() throws Exception {
+        DebianInteropTest.install(sandbox);
+        var ca = new TestCa(scope.directory(), "ca");
+        var member = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
+        var files = List.of(ca.file(), member.certificate(), member.key()).stream()
+                .map(file -> "/shared/" + scope.directory().relativize(file))
+                .toList();
+        var url = "https://127.0.0.1:2379";
+        unit.write("Type=notify", "EnvironmentFile=-/etc/etcd.env", """
+                ExecStart=/usr/bin/etcd --data-dir %s --listen-client-urls %s --advertise-client-urls %2$s \
+                --trusted-ca-file %s --cert-file %s --key-file %s""".formatted(
+                        DATA_DIR, url, files.get(0), files.get(1), files.get(2)));
         service.restart();
-        sandbox.run("etcdctl put key1 etcd");
-        var noted = manual.note();
-        assertThat(noted).isEqualTo(new Manual.Noted(2, 1));
-        return noted;
+        var tls = "--cacert %s --cert %s --key %s".formatted(files.toArray());
+        var withoutCertificate = "curl -sk " + url + "/version || true";
+        sandbox.run("etcdctl " + tls + " put key etcd");
+        unit.takeOver(tls);
+        assertThat(sandbox.run(withoutCertificate)).isEmpty();
+
+        service.stop();
+        sandbox.run("rm -r $1", DATA_DIR);
+        assertThat(service.failToStart())
+                .contains(DebianInteropTest.REFUSAL, DATA_DIR + " holds no member", "ETCD_INITIAL_CLUSTER_RELEASE");
+        sandbox.run("test ! -e $1", DATA_DIR);
+
+        sandbox.run("echo ETCD_INITIAL_CLUSTER_RELEASE=3.4 >/etc/etcd.env");
+        service.restart();
+        sandbox.run("rm /etc/etcd.env");
+        service.restart();
+        assertThat(sandbox.run("ceteractl " + tls + " endpoint status")).contains(" 3.4.");
+        assertThat(sandbox.run(withoutCertificate)).isEmpty();
+        assertThat(service.journal()).doesNotContain("alone requires no certificate");
     }
 
-    private String values() throws Exception {
-        return sandbox.run("etcdctl get --prefix key --print-value-only");
+    @Test
+    void aDiskThatTheDropInHidesStartsNoCluster() throws Exception {
+        DebianInteropTest.install(sandbox);
+        sandbox.run("mount --make-rshared /; mkdir /srv/disk /srv/data");
+        unit.write(
+                "  Type=notify",
+                "  ExecStartPre = /bin/sh -c 'mountpoint -q /srv/data || mount --bind /srv/disk /srv/data'",
+                "  ExecCondition=/bin/true",
+                "  ExecStart=/usr/bin/etcd --data-dir /srv/data/etcd");
+        service.restart();
+        sandbox.run("etcdctl put key etcd");
+
+        unit.assertRefuses(
+                "take-over --yes",
+                "ExecStartPre=/bin/sh -c mountpoint",
+                "ExecCondition=/bin/true",
+                "--confirm-no-mounts");
+        unit.takeOver("--confirm-no-mounts");
+
+        service.stop();
+        sandbox.run("umount /srv/data");
+        assertThat(service.failToStart()).contains(DebianInteropTest.REFUSAL);
+        unit.assertRefuses("hand-back --yes --data-dir /srv/disk/etcd", "did not find its data");
+
+        sandbox.run("mount --bind /srv/disk /srv/data");
+        service.restart();
+        unit.handBack();
+        assertThat(unit.values()).isEqualTo("etcd");
+    }
+
+    private String check(String options) throws Exception {
+        return sandbox.run("ceteractl cluster check $1 || true", options);
     }
 }

@@ -108,7 +108,7 @@ class RpmInteropTest {
         installOrUpgrade(sandbox);
         sandbox.run("rm -rf /var/lib/etcd/*; systemctl start etcd; etcdctl put key value");
 
-        assertThat(new Manual(sandbox).move("/usr/bin/etcd")).isEqualTo("Cetera");
+        new EtcdUnit(sandbox).takeOver();
 
         assertThat(sandbox.run("etcdctl get key")).isEqualTo("key\nvalue");
     }

@@ -1,0 +1,64 @@
+package dev.cetera.ctl.command.service;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.version.Version;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/// The etcd that a unit runs without the drop-in. Immutable.
+record EtcdProgram(Path path, Version release) {
+    private static final Pattern VERSION_LINE = Pattern.compile("(?m)^etcd Version: (\\S+)");
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+    /// Runs a program with `--version`.
+    ///
+    /// @throws CommandException if it is not etcd
+    static EtcdProgram at(Path path) throws CommandException, InterruptedException {
+        String output;
+        try {
+            output = printVersion(path);
+        } catch (IOException e) {
+            throw Move.refusal("cannot run etcd's program " + path + " (" + e.getMessage() + "); install etcd there");
+        }
+        var line = VERSION_LINE.matcher(output);
+        var release = line.find() && !output.contains("Cetera Version:") ? Version.parse(line.group(1)) : null;
+        if (release == null) {
+            throw Move.refusal(path + " is not etcd's program, according to its --version");
+        }
+        return new EtcdProgram(path, release);
+    }
+
+    private static String printVersion(Path path) throws IOException, InterruptedException {
+        var command = new ArrayList<String>();
+        var owner = Files.readAttributes(path, "unix:uid,gid");
+        if (!Integer.valueOf(0).equals(owner.get("uid"))) {
+            // Its owner can replace it, so it must not run as root.
+            command.addAll(List.of("chroot", "--userspec=+" + owner.get("uid") + ":+" + owner.get("gid"), "/"));
+        }
+        command.addAll(List.of(path.toString(), "--version"));
+        var builder = new ProcessBuilder(command).redirectErrorStream(true).redirectInput(new File("/dev/null"));
+        builder.environment().clear();
+        if ("aarch64".equals(System.getProperty("os.arch"))) {
+            builder.environment().put("ETCD_UNSUPPORTED_ARCH", "arm64"); // before 3.5, etcd exits without it
+        }
+        var process = builder.start();
+        if (!process.waitFor(TIMEOUT)) {
+            process.destroyForcibly();
+            throw new IOException("--version has not ended");
+        }
+        return new String(process.getInputStream().readAllBytes(), UTF_8);
+    }
+
+    @Override
+    public String toString() {
+        return path + ", release " + release;
+    }
+}

@@ -1,0 +1,42 @@
+package dev.cetera.ctl.command.service;
+
+import dev.cetera.ctl.systemd.Unit;
+import dev.cetera.version.Product;
+import java.time.Instant;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/// The last lines that a unit has logged, which tell why it has exited. Immutable.
+record Journal(List<String> lines) {
+    /// Covers a stack dump of Go, and several starts that were refused.
+    private static final int MAX_LINES_OF_START = 500;
+
+    /// Covers one refused start, but not a whole successful one.
+    private static final int MAX_RECENT_LINES = 40;
+
+    private static final int MAX_REASON_LINES = 8;
+
+    /// The fatal errors of etcd and Cetera in both log formats, and those of the JVM.
+    private static final Pattern FATAL = Pattern.compile(" C \\| |\"level\":\"(fatal|panic)\"|^panic: |^Error"
+            + "|flag provided but not defined|(error verifying|failed to verify) flags|" + Product.BOOTSTRAP_REFUSAL);
+
+    static Journal since(Instant start, Unit unit) throws InterruptedException {
+        return new Journal(unit.journal(start, MAX_LINES_OF_START));
+    }
+
+    static Journal recent(Unit unit) throws InterruptedException {
+        return new Journal(unit.journal(Instant.EPOCH, MAX_RECENT_LINES));
+    }
+
+    /// Returns whether Cetera has found no data where the unit expects it. etcd would create a cluster there.
+    boolean showsMissingData() {
+        return lines.stream().anyMatch(line -> line.contains(Product.BOOTSTRAP_REFUSAL));
+    }
+
+    /// Returns the fatal errors, or else the last lines.
+    List<String> reason() {
+        var fatal = lines.stream().filter(FATAL.asPredicate()).distinct().toList();
+        var reason = fatal.isEmpty() ? lines : fatal;
+        return reason.subList(Math.max(0, reason.size() - MAX_REASON_LINES), reason.size());
+    }
+}

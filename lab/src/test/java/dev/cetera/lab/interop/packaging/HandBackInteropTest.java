@@ -1,0 +1,155 @@
+package dev.cetera.lab.interop.packaging;
+
+import static dev.cetera.lab.interop.packaging.EtcdUnit.CETERA;
+import static dev.cetera.lab.interop.packaging.EtcdUnit.DATA_DIR;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.testkit.TestScope;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/// `ceteractl service hand-back` on a single member under systemd, when it or its operator has made a mistake.
+@Tag("interop")
+@Tag("release")
+class HandBackInteropTest {
+    private static final String DROP_IN = "/etc/systemd/system/etcd.service.d/use-cetera.conf";
+
+    @RegisterExtension
+    final TestScope scope = new TestScope();
+
+    private Sandbox sandbox;
+    private EtcdUnit unit;
+    private Service service;
+
+    @BeforeEach
+    void boot() throws Exception {
+        sandbox = scope.closing(Sandbox.withSystemd(scope.directory()));
+        unit = new EtcdUnit(sandbox);
+        service = unit.service();
+        DebianInteropTest.install(sandbox);
+    }
+
+    @Test
+    void aUnitThatWasMovedByHandGoesBackUnlessTheClusterVersionHasRisen() throws Exception {
+        unit.startEtcd(Shape.SCRIPT);
+        sandbox.run("install -D -m 644 /usr/share/cetera/use-cetera.conf $1", DROP_IN);
+        sandbox.run("sed -i 's|:/usr/bin/etcd|:/usr/local/bin/etcd-link|' $1", DROP_IN);
+        service.restart();
+        assertThat(unit.program()).isEqualTo(CETERA);
+
+        sandbox.run("ceteractl cluster upgrade 3.5");
+        unit.assertRefuses("hand-back --yes", "cluster version 3.5 is above", "cluster downgrade 3.4");
+        service.stop();
+        unit.assertRefuses("hand-back --yes --data-dir " + DATA_DIR, "refuses a directory of cluster version 3.5");
+        service.restart();
+        sandbox.run("ceteractl cluster downgrade 3.4");
+
+        unit.handBack();
+        assertThat(unit.values()).isEqualTo("etcd");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"FLAGS", "SIMPLE"})
+    void ceteraRunsAgainIfEtcdExitsOnAFlagOfCetera(Shape shape) throws Exception {
+        unit.startEtcd(shape);
+        unit.takeOver();
+        sandbox.run(TakeOverInteropTest.START_DEPENDENTS);
+        sandbox.run("sed -i '/^ExecStart=/s/$/ --online-defrag=false/' /etc/systemd/system/etcd.service");
+        sandbox.run("echo Environment=EDITED=yes >>$1; systemctl daemon-reload", DROP_IN);
+
+        assertThat(unit.run("hand-back --yes").failed())
+                .contains("flag provided but not defined: -online-defrag", "Cetera runs again");
+
+        assertThat(unit.program()).isEqualTo(CETERA);
+        assertThat(unit.dropInFiles()).isEqualTo("use-cetera.conf");
+        assertThat(service.property("Environment")).contains("EDITED=yes");
+        assertThat(unit.values()).isEqualTo("etcd");
+        sandbox.run(TakeOverInteropTest.DEPENDENTS_RUN);
+    }
+
+    /// The unit has no `Type=`, so it is active before its launcher has become the JVM.
+    @Test
+    void ceteraRunsAgainIfTheDoctorObjects() throws Exception {
+        unit.startEtcd(Shape.SIMPLE);
+        unit.takeOver();
+        // Without its HTTP endpoints, the cluster version shows only in the directory.
+        sandbox.run(
+                "sed -i '/^ExecStart=/s|$| --listen-client-http-urls http://127.0.0.1:2381|' $1",
+                "/etc/systemd/system/etcd.service");
+        service.restart();
+        sandbox.run("ceteractl --dial-timeout 60s --command-timeout 60s get key1; ceteractl cluster upgrade 3.5");
+
+        assertThat(unit.run("hand-back --yes").failed()).contains("newer-version", "Cetera runs again");
+
+        assertThat(unit.program()).isEqualTo(CETERA);
+        assertThat(unit.values()).isEqualTo("etcd");
+    }
+
+    @Test
+    void aMemberThatRestartsInALoopNeedsItsDirectories() throws Exception {
+        unit.startEtcd(Shape.SIMPLE);
+        unit.takeOver();
+        sandbox.run("echo Environment=CETERA_JAVA_OPTS=-XX:+NoSuchOption >>$1", DROP_IN);
+        service.restart();
+        service.await("a restart", () -> !service.property("NRestarts").equals("0"));
+        sandbox.run("mkdir /srv/empty");
+
+        assertThat(unit.run("hand-back --yes").failed()).contains("--data-dir");
+        assertThat(unit.run("hand-back --yes --data-dir /srv/missing").failed()).contains("holds no member");
+        assertThat(unit.run("hand-back --yes --data-dir /srv/empty").failed()).contains("holds no member");
+        assertThat(unit.run("hand-back --yes --data-dir " + DATA_DIR).failed()).contains("use --wal-dir");
+        assertThat(unit.dropInFiles()).isEqualTo("use-cetera.conf");
+
+        assertThat(unit.handBack("--data-dir", DATA_DIR, "--wal-dir /var/lib/etcd/wal"))
+                .contains("without the lease, because the member is down", "Not verified: ");
+        assertThat(unit.values()).isEqualTo("etcd");
+    }
+
+    @Test
+    void etcdIsStoppedIfItOpensAnotherDirectoryThanTheCheckedOne() throws Exception {
+        unit.startEtcd(Shape.FLAGS);
+        unit.takeOver();
+        service.stop();
+        sandbox.run("mv $1 /srv/moved", DATA_DIR);
+
+        assertThat(unit.run("hand-back --yes --data-dir /srv/moved").failed())
+                .contains("etcd does not have the data", "is stopped");
+
+        assertThat(service.failToStart()).contains(DebianInteropTest.REFUSAL);
+        sandbox.run("rm -r $1; mv /srv/moved $1", DATA_DIR);
+        service.restart();
+        unit.handBack();
+        assertThat(unit.values()).isEqualTo("etcd");
+    }
+
+    @Test
+    void aFullClusterGoesBackWithoutTheLeaseButIsNotTakenOver() throws Exception {
+        unit.startEtcd(Shape.VARIABLES);
+        sandbox.run("echo ETCD_QUOTA_BACKEND_BYTES=500000 >>/etc/etcd.env");
+        unit.takeOver();
+        service.await(
+                "the alarm",
+                () -> sandbox.run("printf %0100000d 0 | etcdctl put filler || etcdctl alarm list")
+                        .contains("NOSPACE"));
+
+        assertThat(unit.handBack()).contains("without the lease", "database space exceeded", "Not verified: ");
+
+        assertThat(unit.values()).isEqualTo("etcd");
+        unit.assertRefuses("take-over --yes", "alarm-nospace");
+    }
+
+    @Test
+    void nothingStopsWithoutEtcdsProgram() throws Exception {
+        unit.startEtcd(Shape.FLAGS);
+        unit.takeOver();
+        service.stop();
+        sandbox.run("rm /usr/local/bin/etcd");
+        service.restart();
+
+        unit.assertRefuses("hand-back --yes", "/usr/local/bin/etcd");
+    }
+}
