@@ -34,7 +34,7 @@ final class FlagReferenceTest {
                 configuration file. Durations use Go's syntax, such as `500ms` or `1h30m`.
 
                 No etcd release accepts the flags and feature gates marked "Cetera only". Remove them before you
-                [go back to etcd](upgrading.md#roll-back).
+                [go back to etcd](moving.md#move-back-by-hand).
                 """);
         var hidden = ServerFlags.GROUPS.getOrDefault("", List.of());
         out.append("\n## General\n");
