@@ -11,7 +11,7 @@ final class BlockCache {
     /// The heap usage of a cached block beyond its bytes.
     private static final int OVERHEAD_BYTES = 96;
 
-    private record Slot(Run run, long offset, Block block) {}
+    private record Slot(long runNumber, long offset, Block block) {}
 
     private final int maxBlockBytes;
     private final @Nullable Slot[] slots;
@@ -29,7 +29,7 @@ final class BlockCache {
         int first = firstSlot(run, offset);
         for (int i = first; i < first + WAYS; i++) {
             var slot = slots[i];
-            if (slot != null && slot.offset == offset && slot.run.number() == run.number()) {
+            if (slot != null && slot.offset == offset && slot.runNumber == run.number()) {
                 return slot.block;
             }
         }
@@ -48,7 +48,7 @@ final class BlockCache {
         for (int way = 0; way < ways; way++) {
             int i = first + (way + rotation) % ways;
             var slot = slots[i];
-            if (slot == null || slot.run.isClosed()) {
+            if (slot == null) {
                 victim = i;
                 break;
             }
@@ -56,7 +56,17 @@ final class BlockCache {
                 victim = i;
             }
         }
-        slots[victim] = new Slot(run, pointer.offset(), block);
+        slots[victim] = new Slot(run.number(), pointer.offset(), block);
+    }
+
+    /// Drops the blocks of a run that has no readers left.
+    void removeAll(Run run) {
+        for (int i = 0; i < slots.length; i++) {
+            var slot = slots[i];
+            if (slot != null && slot.runNumber == run.number()) {
+                slots[i] = null;
+            }
+        }
     }
 
     /// Leaves this much of the cache's size, up to a quarter, to another use.

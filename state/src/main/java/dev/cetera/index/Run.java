@@ -14,7 +14,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// An immutable file of entries: a B-tree of [Block]s, followed by a [Footer]. Every block is verified when it is read
-/// from the file. Thread-safe. The file is closed when its reference count drops to zero.
+/// from the file. Thread-safe. When its reference count drops to zero, the file is closed and its blocks leave the
+/// cache.
 ///
 /// Long keys make blocks larger than the block size. The cache, cursors and the root hold only the abridged form of
 /// such a block, and the stored one is read again for each search or comparison that needs it.
@@ -34,7 +35,7 @@ final class Run implements Layer {
     private final Block root;
     private final AtomicInteger refCount = new AtomicInteger(1);
 
-    /// Dropped with the file, because the cache may refer to this run for longer.
+    /// Dropped with the file, because its memory then returns to the cache.
     private volatile @Nullable HashIndex hashIndex;
 
     /// Takes ownership of the file. The run starts with a reference count of one.
@@ -281,6 +282,7 @@ final class Run implements Layer {
 
     void release() {
         if (refCount.decrementAndGet() == 0) {
+            directory.cache().removeAll(this);
             directory.releaseHashIndex(hashIndex);
             hashIndex = null;
             try {
@@ -289,10 +291,6 @@ final class Run implements Layer {
                 throw new UncheckedIOException(e);
             }
         }
-    }
-
-    boolean isClosed() {
-        return refCount.get() == 0;
     }
 
     private final class Cursor extends LayerCursor {

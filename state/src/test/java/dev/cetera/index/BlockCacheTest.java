@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.disk.FakeDisk;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -14,16 +15,33 @@ class BlockCacheTest {
     private static final int SLOT_BYTES = 1024;
     private static final int BLOCKS = 20 * SLOTS;
 
+    private final IndexDirectory directory = new IndexDirectory(
+            new FakeDisk(1), Path.of("/index"), new IndexLimits(3, 1, SLOT_BYTES - 96, SLOTS * SLOT_BYTES, 1, 1));
+    private final BlockCache cache = directory.cache();
+
+    @Test
+    void blocksOfARunAreDroppedWithItsLastReference() throws IOException {
+        var merged = newRun();
+        var live = newRun();
+        fill(cache, merged);
+        fill(cache, live, SLOTS / 2);
+        long mergedBlocks = count(cache, merged);
+        long liveBlocks = count(cache, live);
+        assertThat(List.of(mergedBlocks, liveBlocks)).allMatch(blocks -> blocks > SLOTS / 4);
+
+        merged.retain();
+        merged.release();
+        assertThat(count(cache, merged)).isEqualTo(mergedBlocks);
+
+        merged.release();
+        assertThat(count(cache, merged)).isZero();
+        assertThat(count(cache, live)).isEqualTo(liveBlocks);
+        live.release();
+    }
+
     @Test
     void hashIndexDisplacesBlocksOnlyWhileItExists() throws IOException {
-        var limits = new IndexLimits(3, 1, SLOT_BYTES - 96, SLOTS * SLOT_BYTES, 1, 1);
-        var directory = new IndexDirectory(new FakeDisk(1), Path.of("/index"), limits);
-        var cache = directory.cache();
-        Run run;
-        try (var output = directory.create()) {
-            output.add(EntryKey.EMPTY, KeyVersion.marker(1, 0, false, false));
-            run = Objects.requireNonNull(output.finish());
-        }
+        var run = newRun();
         fill(cache, run);
         assertThat(count(cache, run)).isEqualTo(SLOTS);
 
@@ -39,9 +57,20 @@ class BlockCacheTest {
         run.release();
     }
 
+    private Run newRun() throws IOException {
+        try (var output = directory.create()) {
+            output.add(EntryKey.EMPTY, KeyVersion.marker(1, 0, false, false));
+            return Objects.requireNonNull(output.finish());
+        }
+    }
+
     private static void fill(BlockCache cache, Run run) {
+        fill(cache, run, BLOCKS);
+    }
+
+    private static void fill(BlockCache cache, Run run, int blocks) {
         var block = new Block(new byte[Block.HEADER_BYTES]);
-        for (int offset = 0; offset < BLOCKS; offset++) {
+        for (int offset = 0; offset < blocks; offset++) {
             if (cache.get(run, offset) == null) {
                 cache.put(run, new BlockPointer(offset, 1, -offset, 0, 0, 1, 1), block);
             }
