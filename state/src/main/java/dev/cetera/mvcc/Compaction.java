@@ -1,6 +1,7 @@
 package dev.cetera.mvcc;
 
 import dev.cetera.bolt.Cursor;
+import dev.cetera.disk.DiskFullException;
 import dev.cetera.index.IndexMaintenance;
 import dev.cetera.index.IndexSnapshot;
 import dev.cetera.index.KeyVersion;
@@ -32,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 /// resumes after a crash. The other is the index up to that revision, because a restart could not redo entries whose
 /// records are gone.
 ///
+/// A batch needs space for the leaves that it rewrites before it frees any. On a nearly full disk it is therefore
+/// halved until it fits, down to one leaf. The pages that it frees make room for a larger one.
+///
 /// A compaction scans at least two records for each one that is written meanwhile. While it is behind, it delays
 /// commits by up to 500 ms at a time, which slows the writers down.
 public final class Compaction {
@@ -58,6 +62,9 @@ public final class Compaction {
     private ObsoleteRecords round = new ObsoleteRecords();
     private int roundSteps;
     private boolean scanComplete;
+
+    /// The most leaves in a batch. A full disk lowers it, and each committed batch doubles it.
+    private long maxLeaves = Integer.MAX_VALUE;
 
     private long removedRecords;
 
@@ -148,16 +155,37 @@ public final class Compaction {
         return !finished;
     }
 
-    /// Removes one batch of the round. The state advances only after the commit, so that a step that failed for lack of
-    /// disk space can be retried.
+    /// Removes one batch of the round.
+    ///
+    /// @throws DiskFullException if not even one leaf fits; the next step then tries no more than that
     private void purge(int maxRecords) throws IOException {
-        ObsoleteRecords.Batch batch;
+        while (true) {
+            var batch = nextBatch(maxRecords);
+            try {
+                commit(batch);
+                maxLeaves = Math.min(2 * maxLeaves, Integer.MAX_VALUE);
+                return;
+            } catch (DiskFullException e) {
+                maxLeaves = Math.max(1, batch.leaves() / 2);
+                if (batch.leaves() <= 1 || !backend.isWritable()) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private ObsoleteRecords.Batch nextBatch(int maxRecords) throws IOException {
         try (var snapshot = backend.snapshot()) {
-            batch = round.nextBatch(
+            return round.nextBatch(
                     snapshot.lookupCursor(Bucket.KEY),
                     maxRecords,
-                    store.limits().compactionBatchBytes());
+                    store.limits().compactionBatchBytes(),
+                    maxLeaves);
         }
+    }
+
+    /// The state advances only after the commit, so that a batch that failed for lack of disk space can be replaced.
+    private void commit(ObsoleteRecords.Batch batch) throws IOException {
         boolean isLast = scanComplete && round.endsWith(batch);
         if (!backend.purge(generation, batch.revisionKeys(), batch.sums(), isLast ? new Revision(revision, 0) : null)) {
             return;

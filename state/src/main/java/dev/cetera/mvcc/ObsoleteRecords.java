@@ -32,8 +32,9 @@ final class ObsoleteRecords {
     /// The records of one bolt transaction.
     ///
     /// @param sums the index's checksums of those records
+    /// @param leaves the number of leaves that hold them
     /// @param end the number of records that are done once the batch is committed
-    record Batch(List<byte[]> revisionKeys, RecordSums sums, int end) {}
+    record Batch(List<byte[]> revisionKeys, RecordSums sums, int leaves, int end) {}
 
     private final List<Entry> entries = new ArrayList<>();
     private boolean sealed;
@@ -65,11 +66,12 @@ final class ObsoleteRecords {
     /// limit in bytes ends a batch only between two leaves.
     ///
     /// @param records a cursor over the backend's records
-    Batch nextBatch(Cursor records, int maxRecords, long maxBytes) throws IOException {
+    Batch nextBatch(Cursor records, int maxRecords, long maxBytes, long maxLeaves) throws IOException {
         var keys = new ArrayList<byte[]>();
         var sums = RecordSums.EMPTY;
         long bytes = 0;
         Cursor.Leaf leaf = null;
+        int leaves = 0;
         int survivors = 0;
         int end = removedCount;
         for (; end < entries.size() && keys.size() < maxRecords; end++) {
@@ -85,10 +87,11 @@ final class ObsoleteRecords {
             }
             var recordLeaf = records.currentLeaf();
             if (leaf == null || recordLeaf.pageId() != leaf.pageId()) {
-                if (bytes >= maxBytes) {
+                if (bytes >= maxBytes || leaves >= maxLeaves) {
                     break;
                 }
                 leaf = recordLeaf;
+                leaves++;
                 survivors = leaf.keyCount();
                 bytes += leaf.bytes() + REWRITE_BYTES;
             }
@@ -98,7 +101,7 @@ final class ObsoleteRecords {
             keys.add(key);
             sums = sums.plus(entry.main, entry.sub, entry.tombstone, entry.checksum);
         }
-        return new Batch(keys, sums, end);
+        return new Batch(keys, sums, leaves, end);
     }
 
     /// Returns whether no record is left after a batch.
