@@ -161,6 +161,7 @@ final class EmbeddedFrontEnd implements TimeSource, AutoCloseable {
         assertThat(unsent.usedBytes()).as("unsent").isZero();
         assertThat(unsent.waiterCount()).as("waiters").isZero();
         assertThat(watches.eventBytes()).as("events").isZero();
+        assertThat(watches.hasUnreadLargeResponse()).as("large events").isFalse();
         assertThat(memory.requests().usedBytes()).as("requests").isZero();
         assertThat(memory.streams().usedBytes()).as("streams").isZero();
         assertThat(openRanges).isEmpty();

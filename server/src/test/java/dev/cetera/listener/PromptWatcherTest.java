@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Fast and slow watchers at an [EmbeddedFrontEnd] whose budget of unread events is full. All times are virtual.
 final class PromptWatcherTest {
@@ -32,6 +33,8 @@ final class PromptWatcherTest {
 
     /// Watchers that need over twice the budget at once, and each several turns.
     enum SlowWatchers {
+        /// They watch one key, which has every eighth revision. A short page of history is then a small response.
+        OF_SMALL_EVENTS(120, 1_500, 250, 15_000),
         OF_2_KB(120, 2_000, 100, 40_000),
         OF_20_KB(120, 20_000, 16, 40_000),
         OF_250_KB(48, 250_000, 4, 100_000),
@@ -127,6 +130,10 @@ final class PromptWatcherTest {
     }
 
     private void startSlowWatchers(SlowWatchers kind) throws Exception {
+        if (kind == SlowWatchers.OF_SMALL_EVENTS) {
+            startSparseWatchers(kind.count, kind.valueCount, kind.bytesPerSecond);
+            return;
+        }
         for (int i = 0; i < kind.count; i++) {
             var watcher = new Watcher("slow/" + i);
             watcher.putInThePast(kind.valueCount, kind.valueBytes);
@@ -138,8 +145,32 @@ final class PromptWatcherTest {
         member.runFor(1);
     }
 
+    /// Returns when small responses alone fill the budget. The speeds differ, or all would free their memory at once.
+    private void startSparseWatchers(int count, int valueCount, int bytesPerSecond) throws Exception {
+        var first = new Watcher("slow");
+        for (int i = 0; i < valueCount; i++) {
+            first.putInThePast(1, SlowWatchers.OF_SMALL_EVENTS.valueBytes);
+            new Watcher("unwatched").putInThePast(7, SlowWatchers.OF_SMALL_EVENTS.valueBytes);
+        }
+        for (int i = 0; i < count; i++) {
+            var watcher = new Watcher(first.key);
+            watcher.expected.addAll(first.expected);
+            watcher.open(member.connect(NETTY).withLink(bytesPerSecond + i * (long) bytesPerSecond / count));
+            slowWatchers.add(watcher);
+        }
+        // Their first pages are long, until half of the budget is in use.
+        member.runFor(1);
+        member.runUntil(60, () -> !member.watches.hasUnreadLargeResponse());
+        assertThat(member.watches.hasUnreadLargeResponse()).isFalse();
+        assertThat(member.watches.eventBytes()).isGreaterThan(EmbeddedFrontEnd.EVENT_BYTES);
+    }
+
     static Stream<Arguments> grid() {
-        return Stream.of(SlowWatchers.OF_20_KB, SlowWatchers.OF_250_KB, SlowWatchers.OF_1400_KB)
+        return Stream.of(
+                        SlowWatchers.OF_SMALL_EVENTS,
+                        SlowWatchers.OF_20_KB,
+                        SlowWatchers.OF_250_KB,
+                        SlowWatchers.OF_1400_KB)
                 .flatMap(slow -> Stream.of(SMALL, LARGE)
                         .flatMap(bytes -> Stream.of(Writes.values()).map(writes -> Arguments.of(slow, bytes, writes))));
     }
@@ -158,6 +189,9 @@ final class PromptWatcherTest {
 
         // A revision of over 16 KiB needs the memory of a slow watcher's response.
         long maxMillis = valueBytes == SMALL && writes != Writes.TRANSACTION ? NO_WAIT_MILLIS : TURN_MILLIS;
+        if (slow == SlowWatchers.OF_SMALL_EVENTS && writes != Writes.SINGLE_PUTS) {
+            maxMillis = TURN_MILLIS; // they leave no memory for the prefixes of a backlog
+        }
         switch (writes) {
             case SINGLE_PUTS -> {
                 fast.put(1, valueBytes);
@@ -243,6 +277,39 @@ final class PromptWatcherTest {
         fast.put(1, LARGE);
         assertThat(fast.awaitAll()).isLessThanOrEqualTo(TURN_MILLIS);
         assertThat(slowWatchers).anyMatch(watcher -> !watcher.hasAll());
+    }
+
+    /// The small events keep the budget full, so that response is sent above it. Their readers need 4 s to free
+    /// as much memory.
+    @ParameterizedTest
+    @ValueSource(ints = {5_000, 100_000})
+    void smallEventsDoNotWaitForALargeResponseAboveTheBudget(int bytesPerSecond) throws Exception {
+        var large = new Watcher("large");
+        var call = large.open(member.connect(NETTY).withLink(bytesPerSecond));
+        fast.open(member.connect(GRPC_GO));
+        startSparseWatchers(120, 200, 2_000);
+
+        large.put(1, LARGE);
+        member.runUntil(30, () -> call.receivedBytes() > 1_000);
+        for (int i = 0; i < 20; i++) {
+            member.tick();
+            fast.put(1, SMALL);
+            assertThat(fast.awaitAll()).isLessThanOrEqualTo(NO_WAIT_MILLIS);
+        }
+        assertThat(call.receivedBytes()).isBetween(1_000L, LARGE - 1L);
+        member.assertEveryByteIsReturned();
+    }
+
+    /// They are to this budget what 2,000 are to that of a 128 MiB heap. The front end checks the memory at each step.
+    @Test
+    void manySlowWatchersOfSmallEventsStayWithinTheBoundAndLetALargeOnePass() throws Exception {
+        fast.open(member.connect(GRPC_GO));
+        startSparseWatchers(500, 200, 2_000);
+
+        fast.put(1, 30_000);
+        assertThat(fast.awaitAll()).isLessThanOrEqualTo(TURN_MILLIS);
+        assertThat(slowWatchers).noneMatch(Watcher::hasAll);
+        member.assertEveryByteIsReturned();
     }
 
     /// The last large response that is admitted exceeds the budget by more than a fifth.

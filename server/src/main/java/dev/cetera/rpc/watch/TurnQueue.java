@@ -23,6 +23,10 @@ import org.jspecify.annotations.Nullable;
 /// A turn reserves the size of the response. A stream that is not slow keeps it while it is behind. Otherwise a slow
 /// one would take the memory after each of its responses.
 ///
+/// Small responses alone can keep the budget full. If no large response is unread, the next stream therefore gets an
+/// *extra* turn above the budget, in which it sends one large response at a time. A backlog is read anew for a turn,
+/// and may then yield small responses. Those are limited as without a turn, and end an extra one.
+///
 /// Confined to the dispatcher's thread.
 final class TurnQueue {
     private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -47,9 +51,14 @@ final class TurnQueue {
     private static final class Turn {
         final long reservedBytes;
         final long startNanos;
+        final boolean isExtra;
         boolean hasSent;
 
-        Turn(long reservedBytes, long startNanos) {
+        /// False once the stream has had a small response to send.
+        boolean expectsLarge = true;
+
+        Turn(long reservedBytes, long startNanos, boolean isExtra) {
+            this.isExtra = isExtra;
             this.reservedBytes = reservedBytes;
             this.startNanos = startNanos;
         }
@@ -116,6 +125,20 @@ final class TurnQueue {
         }
     }
 
+    /// Records that a stream has a small response to send.
+    void onSmallResponse(Stream stream) {
+        var turn = turns.get(stream);
+        if (turn != null) {
+            turn.expectsLarge = false;
+        }
+    }
+
+    /// Returns whether a stream has a turn, in which it has had only large responses to send.
+    boolean expectsLargeResponse(Stream stream) {
+        var turn = turns.get(stream);
+        return turn != null && turn.expectsLarge;
+    }
+
     /// Ends a stream's wait or its turn.
     void remove(Stream stream) {
         promptStreams.remove(stream);
@@ -159,16 +182,17 @@ final class TurnQueue {
             firstTurn = null;
         }
         boolean startedAny = false;
-        while (hasWaiters() && !memory.isFull()) {
+        while (hasWaiters() && (!memory.isFull() || allowsExtraTurn())) {
             var pace = nextPace();
             var queue = queueOf(pace);
             var stream = nextStream(pace);
+            boolean fits = fits(stream.awaitedBytes());
             if (stream.pace() != pace) {
                 queue.remove(stream);
                 queueOf(stream.pace()).add(stream);
-            } else if (fits(stream.awaitedBytes())) {
+            } else if (fits || allowsExtraTurn()) {
                 queue.remove(stream);
-                start(stream, pace, nowNanos);
+                start(stream, pace, new Turn(HeapSize.ofArray(stream.awaitedBytes()), nowNanos, !fits));
                 startedAny = true;
             } else {
                 break;
@@ -177,8 +201,12 @@ final class TurnQueue {
         return startedAny;
     }
 
+    private boolean allowsExtraTurn() {
+        return !memory.hasUnreadLargeResponse() && turns.values().stream().noneMatch(turn -> turn.expectsLarge);
+    }
+
     private boolean continues(Stream stream, Turn turn, long nowNanos) {
-        if (!stream.isBehind()) {
+        if (!stream.isBehind() || (turn.isExtra && !turn.expectsLarge)) {
             return false;
         }
         if (!turn.hasSent) {
@@ -194,6 +222,9 @@ final class TurnQueue {
 
     /// The response that a turn was given for always fits, or the same streams could overtake it each time.
     private boolean fitsTurn(Turn turn, long bytes) {
+        if (turn.isExtra && !memory.hasUnreadLargeResponse()) {
+            return true;
+        }
         if (turn.hasSent) {
             return memory.hasCapacityFor(promisedBytes);
         }
@@ -233,8 +264,7 @@ final class TurnQueue {
         return position == 0 ? queue.getFirst() : queue.getLast();
     }
 
-    private void start(Stream stream, Pace pace, long nowNanos) {
-        var turn = new Turn(HeapSize.ofArray(stream.awaitedBytes()), nowNanos);
+    private void start(Stream stream, Pace pace, Turn turn) {
         turns.put(stream, turn);
         reservedBytes += turn.reservedBytes;
         promisedBytes += turn.reservedBytes;

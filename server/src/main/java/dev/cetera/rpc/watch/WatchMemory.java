@@ -14,6 +14,7 @@ import dev.cetera.watch.WatchSpec;
 import dev.cetera.watch.WatchStream;
 import java.util.ArrayList;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Bounds the memory of all watchers, and of the events that clients have not read yet. Thread-safe.
@@ -28,6 +29,11 @@ public final class WatchMemory {
 
     /// The part of `eventBytes` that no streams share, which is mostly in small responses.
     private final AtomicLong smallBytes = new AtomicLong();
+
+    /// The number of unread large responses, and the size of their events regardless of sharing.
+    private final AtomicInteger largeCount = new AtomicInteger();
+
+    private final AtomicLong largeBytes = new AtomicLong();
 
     private final SharedArrays sharedArrays = new SharedArrays();
 
@@ -91,6 +97,16 @@ public final class WatchMemory {
         eventBytes.addAndGet(deltaBytes);
     }
 
+    /// Records that large responses have been sent or, with negative arguments, read. Their memory is counted apart.
+    void addLargeResponses(int deltaCount, long deltaBytes) {
+        largeCount.addAndGet(deltaCount);
+        largeBytes.addAndGet(deltaBytes);
+    }
+
+    boolean hasUnreadLargeResponse() {
+        return largeCount.get() > 0;
+    }
+
     /// Counts an object that streams may share, until each has released it.
     void retain(Object shared, long bytes) {
         if (referenceCounts.merge(shared, 1, Integer::sum) == 1) {
@@ -115,9 +131,15 @@ public final class WatchMemory {
     }
 
     /// Returns whether a small response may be sent. These may exceed the budget by a fifth, so that they do not wait
-    /// for the slow readers of large ones, the last of which may itself exceed it by more.
+    /// for the slow readers of large ones, the last of which may itself exceed it by more. A single large response
+    /// does not count, because it may have been sent on top of that fifth.
     boolean allowsSmallResponse() {
-        return isWithinBudget(eventBytes.get() * 5 / 6) || hasSmallCapacity(20);
+        long bytes = eventBytes.get();
+        if (largeCount.get() == 1) {
+            // Its arrays are shared ones, which can take up to twice their length in whole heap regions.
+            bytes = Math.max(smallBytes.get(), bytes - 2 * largeBytes.get());
+        }
+        return isWithinBudget(bytes * 5 / 6) || hasSmallCapacity(20);
     }
 
     /// Returns whether a small prefix of a large response may be sent. Prefixes leave half of that fifth, so that

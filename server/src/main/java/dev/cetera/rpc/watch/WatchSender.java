@@ -197,6 +197,7 @@ sealed interface WatchSender {
                 memory.retain(
                         message.response().events(), message.response().events().size());
             }
+            countIfLarge(message, 1);
             adjustUnsentBytes(MESSAGE_OVERHEAD_BYTES + message.size());
             full |= unsentBytes >= maxUnsentBytes;
             flush();
@@ -206,8 +207,16 @@ sealed interface WatchSender {
             return message.size() > UnsentBudget.SMALL_BYTES;
         }
 
+        private void countIfLarge(WatchMessage message, int delta) {
+            long eventBytes = message.response().events().size();
+            if (WatchThrottle.isLarge(eventBytes)) {
+                memory.addLargeResponses(delta, delta * eventBytes);
+            }
+        }
+
         private void dequeue() {
             var message = queue.remove();
+            countIfLarge(message, -1);
             adjustUnsentBytes(-MESSAGE_OVERHEAD_BYTES - message.size());
             if (isLarge(message)) {
                 memory.release(
@@ -293,6 +302,10 @@ sealed interface WatchSender {
         /// Times the current batch; null while that is empty.
         private WatchSendMetrics.@Nullable Batch timing;
 
+        /// The number of large responses in the current batch, and the size of their events.
+        private int largeCount;
+
+        private long largeBytes;
         private long sentBytes;
 
         private Batched(
@@ -330,6 +343,12 @@ sealed interface WatchSender {
             int addedBytes = batch.size() - sizeBefore + (sizeBefore == 0 ? BATCH_OVERHEAD_BYTES : 0);
             sentBytes += addedBytes;
             unsentBytes.addAndGet(addedBytes);
+            long eventBytes = message.response().events().size();
+            if (WatchThrottle.isLarge(eventBytes)) {
+                memory.addLargeResponses(1, eventBytes);
+                largeCount++;
+                largeBytes += eventBytes;
+            }
             if (message.isFirst()) {
                 sentCounter.increment();
             }
@@ -369,12 +388,19 @@ sealed interface WatchSender {
                 inFlightBytes.addAndGet(BATCH_OVERHEAD_BYTES + length);
                 var frames = memory.onSending(batch.take());
                 var batchTiming = timing;
+                int batchLargeCount = largeCount;
+                long batchLargeBytes = largeBytes;
                 timing = null;
+                largeCount = 0;
+                largeBytes = 0;
                 directConnection.sendFrames(streamId, frames, () -> {
                     if (batchTiming != null) {
                         batchTiming.recordWritten();
                     }
                     memory.onSent(frames);
+                    if (batchLargeCount > 0) {
+                        memory.addLargeResponses(-batchLargeCount, -batchLargeBytes);
+                    }
                     onWritten(length);
                 });
             }

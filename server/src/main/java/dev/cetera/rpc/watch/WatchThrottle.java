@@ -31,11 +31,16 @@ final class WatchThrottle {
     }
 
     /// Returns whether a call may send a response now. If not, it is resumed later.
+    ///
+    /// @param bytes the size of its events, or 0 if the response has yet to be prepared
     boolean admits(WatchCall call, long bytes) {
         if (isLarge(bytes)) {
             return turns.admits(call, bytes);
         }
-        if (memory.allowsSmallResponse()) {
+        if (bytes > 0) {
+            turns.onSmallResponse(call);
+        }
+        if (memory.allowsSmallResponse() || turns.expectsLargeResponse(call)) {
             return true;
         }
         awaitingSmall.add(call);

@@ -62,6 +62,10 @@ public final class ManualWatches implements HistorySource {
         return dispatcher.memory().eventBytes();
     }
 
+    public boolean hasUnreadLargeResponse() {
+        return dispatcher.memory().hasUnreadLargeResponse();
+    }
+
     public void put(String key, int valueBytes) {
         putInOneRevision(key, 1, valueBytes);
     }

@@ -76,6 +76,13 @@ final class WatchThrottleTest {
                 new WatchService(dispatcher, new RpcLimits(128, 1 << 20), RequestInterceptor.NONE).definition());
         channel.serve(services);
         dispatcher.memory().retain(this, fullBytes);
+        dispatcher.memory().addLargeResponses(2, fullBytes);
+    }
+
+    private void fillWithSmallResponsesInstead() {
+        dispatcher.memory().release(this, fullBytes);
+        dispatcher.memory().addLargeResponses(-2, -fullBytes);
+        dispatcher.memory().addSmallBytes(fullBytes);
     }
 
     private Client open(int readCount) {
@@ -117,6 +124,62 @@ final class WatchThrottleTest {
         settle();
 
         assertThat(client.eventCount()).isEqualTo(31);
+    }
+
+    @Test
+    void oneLargeResponseAtATimeExceedsTheBudget() throws Exception {
+        fillWithSmallResponsesInstead();
+        var paused = new ArrayList<Client>();
+        for (int i = 0; i < 10; i++) {
+            paused.add(open(1).watch("k" + i));
+            dispatcher.publish(history.put("k" + i, VALUE.repeat(30)));
+        }
+        settle();
+        assertThat(dispatcher.memory().eventBytes() - fullBytes).isBetween(30_000L, 31_000L);
+
+        paused.forEach(client -> client.call.request(Integer.MAX_VALUE));
+        settle();
+        assertThat(paused).extracting(Client::eventCount).containsOnly(1);
+        assertThat(dispatcher.memory().hasUnreadLargeResponse()).isFalse();
+    }
+
+    @Test
+    void unreadResponseAboveTheBudgetLeavesTheMemoryOfSmallOnes() throws Exception {
+        fillWithSmallResponsesInstead();
+        var reader = open(Integer.MAX_VALUE).watch("other");
+        open(1).watch("k");
+        dispatcher.publish(history.put("k", VALUE.repeat(1_400)));
+        settle();
+        assertThat(dispatcher.memory().eventBytes()).isGreaterThan(fullBytes * 5 / 4);
+
+        dispatcher.publish(history.put("other", VALUE));
+        settle();
+        assertThat(reader.eventCount()).isEqualTo(1);
+    }
+
+    /// The backlog waits for a turn with a long page of history, and is then read in short ones.
+    @Test
+    void turnAboveTheBudgetAdmitsNoSmallResponseAndPassesOn() throws Exception {
+        fillWithSmallResponsesInstead();
+        dispatcher.memory().addLargeResponses(1, 0);
+        for (int i = 0; i < 800; i++) {
+            dispatcher.publish(history.put(i % 8 == 0 ? "sparse" : "unwatched", VALUE));
+        }
+        dispatcher.publish(history.put("large", VALUE.repeat(30)));
+        var sparse = open(Integer.MAX_VALUE).watch("sparse");
+        var large = open(Integer.MAX_VALUE).watch("large");
+        assertThat(List.of(sparse, large)).extracting(Client::eventCount).containsOnly(0);
+
+        dispatcher.memory().addSmallBytes(fullBytes / 4);
+        dispatcher.inFlightBytesCounter().addAndGet(fullBytes);
+        dispatcher.memory().addLargeResponses(-1, 0);
+        settle();
+        assertThat(sparse.eventCount()).isZero();
+        assertThat(large.eventCount()).isEqualTo(1);
+
+        dispatcher.memory().addSmallBytes(-fullBytes);
+        settle();
+        assertThat(sparse.eventCount()).isEqualTo(100);
     }
 
     @Test
