@@ -5,6 +5,7 @@ import dev.cetera.version.Product;
 import java.time.Instant;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /// The last lines that a unit has logged, which tell why it has exited. Immutable.
 record Journal(List<String> lines) {
@@ -16,8 +17,8 @@ record Journal(List<String> lines) {
 
     private static final int MAX_REASON_LINES = 8;
 
-    /// The fatal errors of etcd and Cetera in both log formats, and those of the JVM.
-    private static final Pattern FATAL = Pattern.compile(" C \\| |\"level\":\"(fatal|panic)\"|^panic: |^Error"
+    /// The fatal errors of etcd and Cetera, in both log formats.
+    private static final Pattern FATAL = Pattern.compile(" C \\| |\"level\":\"(fatal|panic)\"|^panic: "
             + "|flag provided but not defined|(error verifying|failed to verify) flags|" + Product.BOOTSTRAP_REFUSAL);
 
     static Journal since(Instant start, Unit unit) throws InterruptedException {
@@ -35,8 +36,18 @@ record Journal(List<String> lines) {
 
     /// Returns the fatal errors, or else the last lines.
     List<String> reason() {
-        var fatal = lines.stream().filter(FATAL.asPredicate()).distinct().toList();
+        var fatal = IntStream.range(0, lines.size())
+                .filter(i -> FATAL.matcher(lines.get(i)).find() || isNearJvmError(i))
+                .mapToObj(lines::get)
+                .distinct()
+                .toList();
         var reason = fatal.isEmpty() ? lines : fatal;
         return reason.subList(Math.max(0, reason.size() - MAX_REASON_LINES), reason.size());
+    }
+
+    /// The JVM gives its reason in the line before or after one that begins with `Error`.
+    private boolean isNearJvmError(int index) {
+        return lines.subList(Math.max(0, index - 1), Math.min(lines.size(), index + 2)).stream()
+                .anyMatch(line -> line.startsWith("Error"));
     }
 }
