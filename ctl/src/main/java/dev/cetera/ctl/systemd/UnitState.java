@@ -72,10 +72,13 @@ public record UnitState(Map<String, List<String>> properties) {
         return text("ActiveState").equals("activating") && !awaitsAutomaticRestart();
     }
 
+    public boolean isDeactivating() {
+        return text("ActiveState").equals("deactivating");
+    }
+
     /// Returns whether it stops, or waits for other units to stop first.
     public boolean isStopping() {
-        return text("ActiveState").equals("deactivating")
-                || (text("ActiveState").equals("active") && hasJob());
+        return isDeactivating() || (text("ActiveState").equals("active") && hasJob());
     }
 
     public boolean awaitsAutomaticRestart() {

@@ -39,6 +39,7 @@ class ClusterHealthTest {
     @Test
     void theCheckPassesExactlyIfEachVoterServesUnderItsOwnId() {
         var random = new Random(1);
+        var states = List.of(State.values());
         int passed = 0;
         for (int round = 0; round < 5000; round++) {
             var endpoints = new ArrayList<Endpoint>();
@@ -46,8 +47,7 @@ class ClusterHealthTest {
             for (int i = random.nextInt(10); i > 0; i--) {
                 int id = random.nextInt(serving.length);
                 boolean isOwnCluster = random.nextInt(5) > 0;
-                var state =
-                        random.nextBoolean() ? State.SERVING : State.values()[random.nextInt(State.values().length)];
+                var state = random.nextBoolean() ? State.SERVING : states.get(random.nextInt(states.size()));
                 serving[id] |= isOwnCluster && state == State.SERVING;
                 endpoints.add(endpoint(id, isOwnCluster ? CLUSTER : CLUSTER + 1, state));
             }

@@ -5,19 +5,22 @@ import dev.cetera.ctl.systemd.MemberProcess;
 import dev.cetera.ctl.systemd.Unit;
 import dev.cetera.ctl.systemd.UnitState;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Follows one start of a unit, of any `Type=` and `Restart=`. Confined to one thread.
 ///
-/// While the job of the start is pending, the unit's state may still be that of the previous run. After the job, a
-/// stopped unit or another invocation shows that the start has failed.
+/// The unit's state may be that of the previous run until its invocation changes or the job of the start ends. From
+/// then
+/// on, a stop or yet another invocation shows that the start has failed.
 final class StartMonitor {
     private final Unit unit;
     private final String job;
+    private final String firstInvocation;
     private UnitState state;
 
-    /// The invocation that the job has started; null while that is pending.
+    /// The invocation that the job has started; null while that is not certain.
     private @Nullable String invocation;
 
     private @Nullable MemberProcess process;
@@ -27,6 +30,7 @@ final class StartMonitor {
         this.unit = unit;
         this.state = unit.state();
         this.job = state.job();
+        this.firstInvocation = state.invocation();
     }
 
     /// Examines the unit again, and returns false if the start has failed or the member has exited.
@@ -38,13 +42,17 @@ final class StartMonitor {
         if (process == null || process.walDirectory() == null) {
             process = MemberProcess.find(state).orElse(process);
         }
-        if (state.hasJob() && state.job().equals(job)) {
-            return true;
-        }
         if (invocation == null) {
+            boolean isPending = state.hasJob() && state.job().equals(job);
+            if (isPending && List.of("", firstInvocation).contains(state.invocation())) {
+                return true;
+            }
             invocation = state.invocation();
         }
-        return !state.isStopped() && !state.awaitsAutomaticRestart() && invocation.equals(state.invocation());
+        return !state.isStopped()
+                && !state.isDeactivating()
+                && !state.awaitsAutomaticRestart()
+                && invocation.equals(state.invocation());
     }
 
     UnitState state() {

@@ -21,42 +21,46 @@ record Stopper(Unit unit, Progress progress) {
     private static final Duration MARGIN = Duration.ofSeconds(1);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
-    private interface Job {
-        void queue() throws CommandException, InterruptedException;
+    private interface Job<T> {
+        T queue() throws CommandException, InterruptedException;
     }
 
     /// Returns when the process has ended. systemd completes the restart.
     ///
     /// @throws CommandException if systemd refuses the job
-    void restart(@Nullable MemberProcess process, MoveLease lease) throws CommandException, InterruptedException {
-        end(process, lease, unit::queueRestart);
+    StartMonitor restart(@Nullable MemberProcess process, MoveLease lease)
+            throws CommandException, InterruptedException {
+        return end(process, lease, () -> {
+            unit.queueRestart();
+            return new StartMonitor(unit);
+        });
     }
 
     /// Returns when the unit has stopped.
     void stop(@Nullable MemberProcess process, MoveLease lease) throws CommandException, InterruptedException {
-        end(process, lease, unit::queueStop);
-        var state = unit.state();
-        for (var job = state.job(); state.hasJob() && state.job().equals(job); state = unit.state()) {
+        var job = end(process, lease, () -> {
+            unit.queueStop();
+            return unit.state().job();
+        });
+        for (var state = unit.state(); state.hasJob() && state.job().equals(job); state = unit.state()) {
             progress.waiting(unit + " is " + state.describe());
             Thread.sleep(POLL_INTERVAL);
         }
     }
 
-    private void end(@Nullable MemberProcess process, MoveLease lease, Job job)
+    private <T> T end(@Nullable MemberProcess process, MoveLease lease, Job<T> job)
             throws CommandException, InterruptedException {
         if (process == null) {
-            job.queue();
-            return;
+            return job.queue();
         }
         var handle = process.handle();
         if (!unit.state().signals(handle.pid())) {
             // It would outlast the stop, or get SIGKILL at once.
             var _ = handle.destroy();
             killAfterGrace(process, lease);
-            job.queue();
-            return;
+            return job.queue();
         }
-        job.queue();
+        var result = job.queue();
         while (handle.isAlive() && !unit.state().hasSignalled()) {
             if (lease.remaining().compareTo(ETCD_GRACE.plus(MARGIN)) <= 0) {
                 var _ = handle.destroy();
@@ -65,6 +69,7 @@ record Stopper(Unit unit, Progress progress) {
             Thread.sleep(POLL_INTERVAL);
         }
         killAfterGrace(process, lease);
+        return result;
     }
 
     private void killAfterGrace(MemberProcess process, MoveLease lease) throws InterruptedException {

@@ -59,6 +59,9 @@ final class Switch {
     /// When this command last started the unit; null if it has not.
     private @Nullable Instant started;
 
+    /// Follows that start.
+    private @Nullable StartMonitor startMonitor;
+
     private String lastProblem = "";
 
     Switch(Move move, MoveRecord record) {
@@ -76,7 +79,7 @@ final class Switch {
     /// Restarts the unit, and ends the process that runs now within the lease.
     void restart(@Nullable MemberProcess process, MoveLease lease) throws CommandException, InterruptedException {
         started = Instant.now();
-        new Stopper(unit, progress).restart(process, lease);
+        startMonitor = new Stopper(unit, progress).restart(process, lease);
     }
 
     void stop(@Nullable MemberProcess process, MoveLease lease) throws CommandException, InterruptedException {
@@ -120,7 +123,7 @@ final class Switch {
     ///
     /// @throws CommandException if the member has other data than the recorded
     Outcome await(Program program) throws CommandException, IOException, InterruptedException {
-        var monitor = new StartMonitor(unit);
+        var monitor = startMonitor != null ? startMonitor : new StartMonitor(unit);
         long opened = System.nanoTime();
         while (true) {
             boolean isRunning = monitor.poll();

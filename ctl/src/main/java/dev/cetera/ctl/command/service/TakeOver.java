@@ -90,6 +90,10 @@ record TakeOver(Move move, Session session, Progress progress) {
             progress.line("The unit sets ETCD_AUTO_UPGRADE_RELEASE. If the cluster version rises, the way back needs"
                     + " a downgrade.");
         }
+        if (process.hasVariable("ETCD_INITIAL_CLUSTER_RELEASE")) {
+            progress.line("The unit sets ETCD_INITIAL_CLUSTER_RELEASE, so without its data it creates an empty cluster."
+                    + " Remove that variable.");
+        }
         if (!Feature.APPLIES_AUTH_ENTRIES_ONCE.in(etcd.release())) {
             progress.line("A new key is put and deleted first. Otherwise, after this release, the next start would"
                     + " apply the last change of users or roles twice.");
@@ -124,8 +128,8 @@ record TakeOver(Move move, Session session, Progress progress) {
         var findings = Doctor.examine(session, etcd.release());
         findings.stream()
                 .filter(finding -> finding.check().equals("not-checked") && finding.severity() != Severity.INFO)
-                .forEach(finding ->
-                        progress.line(("Not checked by the doctor: " + finding.member() + " " + finding.message())));
+                .forEach(finding -> progress.line(
+                        "The doctor has not checked: " + (finding.member() + " " + finding.message()).strip()));
         var objections = Objections.ofCluster(findings, etcd.release()).stream()
                 .map(finding -> ConnectionFlags.addTo(finding, session.flags()))
                 .toList();
@@ -246,8 +250,9 @@ record TakeOver(Move move, Session session, Progress progress) {
             progress.line("etcd has started instead. Removing the drop-in.");
             move.dropIn().disable();
             var _ = change.end(change.await(Program.ETCD));
-            throw Move.failure("etcd has started instead of Cetera, so the drop-in was removed. The unit runs another"
-                    + " file than " + etcd.path() + ", or has an ExecStart= with the prefix '+'");
+            throw Move.failure(
+                    "etcd has started instead of Cetera, so the drop-in was removed. The unit now runs another"
+                            + " file than " + etcd.path());
         }
         var dependentsFailure = change.end(outcome);
         if (outcome == Outcome.RUNS) {

@@ -113,8 +113,9 @@ class TakeOverInteropTest {
         sandbox.run("systemctl daemon-reload; install /usr/bin/etcd /usr/local/bin/etcd");
         unit.assertRefuses("take-over --yes", "does not run the host's file /usr/local/bin/etcd");
 
-        sandbox.run("printf '[Unit]\\nRefuseManualStop=yes\\n' >>/etc/systemd/system/etcd.service");
         service.restart();
+        sandbox.run("printf '[Unit]\\nRefuseManualStop=yes\\n' >>/etc/systemd/system/etcd.service");
+        sandbox.run("systemctl daemon-reload");
         var pid = service.pid();
         assertThat(unit.run("take-over --yes").failed()).contains("systemctl restart failed");
         assertThat(service.pid() + unit.dropInFiles()).isEqualTo(pid);
@@ -149,9 +150,8 @@ class TakeOverInteropTest {
 
     @Test
     void theDropInIsRemovedIfEtcdStartsInstead() throws Exception {
-        unit.write("Type=notify", "ExecStart=+/usr/bin/etcd --data-dir /srv/data");
-        service.restart();
-        sandbox.run("etcdctl put key etcd");
+        unit.startEtcd(Shape.SCRIPT);
+        sandbox.run("ln -sf /usr/bin/etcd /usr/local/bin/etcd-link");
 
         assertThat(unit.run("take-over --yes").failed()).contains("etcd has started instead");
 
