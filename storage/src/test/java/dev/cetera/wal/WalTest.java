@@ -677,7 +677,10 @@ class WalTest {
     @Test
     void theMetadataIsReadFromTheNewestSegmentAlone() throws IOException {
         try (var wal = Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS)) {
-            wal.append(new HardState(1, 1, 0), entries(1, 4, 600));
+            for (int index = 1; index <= 6; index++) {
+                wal.append(new HardState(1, 1, 0), entries(index, 1, 600));
+                wal.sync();
+            }
         }
         var segments =
                 disk.list(DIR).stream().filter(name -> name.endsWith(".wal")).toList();
