@@ -35,6 +35,7 @@ final class UnenforcedCaWarningTest {
                 "--advertise-client-urls=https://127.0.0.1:0",
                 "--listen-peer-urls=" + peerUrl,
                 "--initial-advertise-peer-urls=" + peerUrl,
+                "--initial-cluster=default=" + peerUrl,
                 "--heartbeat-interval=10",
                 "--election-timeout=100"));
         for (var prefix : List.of("--", "--peer-")) {
