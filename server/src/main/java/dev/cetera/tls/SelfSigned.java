@@ -80,7 +80,7 @@ public final class SelfSigned {
     }
 
     private static void createPrivateDirectories(Path directory) throws IOException {
-        if (Files.getFileStore(nearestExistingPath(directory)).supportsFileAttributeView("posix")) {
+        if (hasPosixModes(directory)) {
             Files.createDirectories(
                     directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         } else {
@@ -88,12 +88,9 @@ public final class SelfSigned {
         }
     }
 
-    private static Path nearestExistingPath(Path directory) {
-        var path = directory.toAbsolutePath();
-        while (!Files.exists(path) && path.getParent() != null) {
-            path = path.getParent();
-        }
-        return path;
+    /// The path's file store is not consulted, because a chroot has none that the JDK could find.
+    private static boolean hasPosixModes(Path path) {
+        return path.getFileSystem().supportedFileAttributeViews().contains("posix");
     }
 
     private static byte[] createCertificate(KeyPair pair, List<String> hosts, Duration validity)
@@ -149,7 +146,7 @@ public final class SelfSigned {
     private static void write(Path file, String type, byte[] der) throws IOException {
         var temporary = file.resolveSibling(file.getFileName() + ".tmp");
         Files.deleteIfExists(temporary);
-        if (Files.getFileStore(nearestExistingPath(file)).supportsFileAttributeView("posix")) {
+        if (hasPosixModes(file)) {
             Files.createFile(
                     temporary, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         }
