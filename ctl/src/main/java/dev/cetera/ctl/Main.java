@@ -3,6 +3,7 @@ package dev.cetera.ctl;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Signals;
 import dev.cetera.ctl.session.Terminal;
+import dev.cetera.ctl.session.Termination;
 import dev.cetera.disk.StandardStream;
 import dev.cetera.golang.RawText;
 import java.io.BufferedOutputStream;
@@ -115,6 +116,6 @@ public final class Main {
         int code = reportWriteFailure(new Ctl(terminal).run(rawArguments(arguments)), stdout.failure(), err);
         // Halt, because the commands have released their resources and nothing else needs an orderly shutdown. The JVM
         // waits up to 300 ms for threads in native code, such as network I/O threads, but those have already stopped.
-        Runtime.getRuntime().halt(code);
+        Runtime.getRuntime().halt(Termination.complete(code));
     }
 }

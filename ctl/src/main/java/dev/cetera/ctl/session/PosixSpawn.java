@@ -50,6 +50,12 @@ final class PosixSpawn {
         call("signal", SIGINT, SIG_DFL);
     }
 
+    /// The JVM can raise only signals that it handles.
+    static void raiseWithDefaultAction(int signal) {
+        call("signal", signal, SIG_DFL);
+        call("raise", signal);
+    }
+
     /// Starts a process that reads `/dev/null`, and returns its ID. All strings are [RawText].
     ///
     /// @param descriptors those that it inherits besides standard output and standard error

@@ -59,7 +59,7 @@ public final class Signals implements AutoCloseable {
     /// Installs a signal handler. Uses reflection because referencing `sun.misc` causes compiler warnings.
     ///
     /// @return the previous handler
-    private static Object setHandler(String signal, Object handler) throws ReflectiveOperationException {
+    static Object setHandler(String signal, Object handler) throws ReflectiveOperationException {
         var signalType = Class.forName("sun.misc.Signal");
         var handlerType = Class.forName("sun.misc.SignalHandler");
         var signalObject = signalType.getConstructor(String.class).newInstance(signal);

@@ -122,6 +122,29 @@ class BackgroundJobInteropTest {
         assertThat(client.kv().get(KeyRange.prefix("perf/" + name)).count()).isZero();
     }
 
+    /// A shell reports an exit code of 128 plus the signal in the same way, so Perl reads the wait status.
+    @ParameterizedTest
+    @Variants(
+            eachChange = "cetera, TERM, 15",
+            daily = {"cetera, HUP, 1", "go, TERM, 15", "go, HUP, 1"})
+    void checkPerfEndsByOtherSignalsWithoutAVerdict(String name, String signal, int number) throws Exception {
+        var keys = "signal/" + name + signal;
+        var tool = ctl(name, 3);
+        var perl = new Program(name, List.of("perl", "-e", "system @ARGV; print qq(status $?)"), tool.environment());
+        var parent = launch(perl.withFlags(tool.command().toArray(String[]::new)), "check perf --prefix=" + keys);
+        await(
+                "the check writes",
+                WAIT_TIMEOUT,
+                () -> client.kv().get(KeyRange.prefix(keys)).count() > 0);
+        Signals.send(signal, parent.children().findFirst().orElseThrow().pid());
+
+        assertThat(parent.onExit()).succeedsWithin(Duration.ofSeconds(30));
+        assertThat(output()).content().endsWith("status " + number).doesNotContain("PASS", "FAIL");
+        assertThat(client.kv().get(KeyRange.prefix(keys)).count() == 0)
+                .as("the keys are deleted")
+                .isEqualTo(name.equals("cetera"));
+    }
+
     @ParameterizedTest
     @Tag("release")
     @ValueSource(strings = {"cetera", "go"})

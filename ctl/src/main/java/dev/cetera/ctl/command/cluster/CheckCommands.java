@@ -24,6 +24,7 @@ import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.session.Signals;
+import dev.cetera.ctl.session.Termination;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.prometheus.MemberMetrics;
 import java.io.IOException;
@@ -103,12 +104,15 @@ public final class CheckCommands {
                 load.clients(),
                 startNanos,
                 Duration.ofSeconds(DURATION_SECONDS).toNanos());
-        // As in etcdctl, a signal only shortens the run. Keys that were left would fail the next check.
-        try (var _ = Signals.onSignal(rateLimiter::stop)) {
+        // As in etcdctl, SIGINT only shortens the run. After any signal, keys that were left would fail the next check.
+        try (var _ = Signals.onSignal(rateLimiter::stop);
+                var _ = Termination.watch()) {
             runWithProgress(session, loadGenerator, rateLimiter);
             var summary = latencySamples.summary(System.nanoTime() - startNanos);
             cleanUp(session, prefix, CLEANUP_TIMEOUT);
-            printVerdict(session, load, summary);
+            if (!Termination.isRequested()) {
+                printVerdict(session, load, summary);
+            }
         }
     }
 
@@ -251,7 +255,7 @@ public final class CheckCommands {
         });
     }
 
-    /// Deletes the written keys, then compacts and defragments if requested.
+    /// Deletes the written keys, then compacts and defragments if requested, unless a signal ends the command.
     private static void cleanUp(Session session, ByteString prefix, @Nullable Duration timeout)
             throws CommandException, IOException {
         var delete = DeleteRangeRequest.newBuilder()
@@ -260,6 +264,9 @@ public final class CheckCommands {
                 .build();
         var response =
                 session.call(KVGrpc.getDeleteRangeMethod(), delete, RetryPolicy.IF_NOT_SENT, timeout, ExitCode.ERROR);
+        if (Termination.isRequested()) {
+            return;
+        }
         if (session.flags().isTrue("auto-compact")) {
             compact(session, response.getHeader().getRevision());
         }
