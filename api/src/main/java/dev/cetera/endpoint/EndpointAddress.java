@@ -3,6 +3,7 @@ package dev.cetera.endpoint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param text the address as the user wrote it, which is also the name of the endpoint
 /// @param secure whether the scheme requires TLS
-/// @param host a host name, an IP address without brackets, or the path of a Unix socket
+/// @param host a host name, an IP address without brackets, or the path of a Unix socket. Empty for the local host,
+///     which then has no name that a certificate could have
 /// @param port the TCP port, or -1 for a Unix socket
 public record EndpointAddress(String text, boolean secure, String host, int port) {
     private static final int DEFAULT_PORT = 2379;
@@ -30,12 +32,12 @@ public record EndpointAddress(String text, boolean secure, String host, int port
         return text.hashCode();
     }
 
-    /// Splits the elements that are comma-separated lists, and drops blanks around the commas and empty parts. A comma
-    /// in the path of a Unix socket stays, unless a scheme follows it.
+    /// Splits the elements that are comma-separated lists, and drops blanks around the commas, empty parts and
+    /// empty elements. A comma in the path of a Unix socket stays, unless a scheme follows it.
     public static List<String> split(List<String> texts) {
         var endpoints = new ArrayList<String>();
         for (var text : texts) {
-            if (text.indexOf(',') < 0) {
+            if (text.indexOf(',') < 0 && !text.isBlank()) {
                 endpoints.add(text);
                 continue;
             }
@@ -50,8 +52,31 @@ public record EndpointAddress(String text, boolean secure, String host, int port
         return List.copyOf(endpoints);
     }
 
-    /// Parses `host`, `host:port`, URLs with the schemes `http`, `https`, `unix` and `unixs`, and gRPC's
-    /// `dns:///host:port`.
+    /// Parses the endpoints that are well-formed. As with Go's client, the others do not prevent their use.
+    ///
+    /// @param onMalformed receives the error of each endpoint that is left out
+    /// @throws IllegalArgumentException if all are malformed
+    public static List<EndpointAddress> parseUsable(List<String> texts, Consumer<String> onMalformed) {
+        var addresses = new ArrayList<EndpointAddress>();
+        var errors = new ArrayList<IllegalArgumentException>();
+        for (var text : texts) {
+            try {
+                addresses.add(parse(text));
+            } catch (IllegalArgumentException e) {
+                errors.add(e);
+            }
+        }
+        for (var error : errors) {
+            if (addresses.isEmpty()) {
+                throw error;
+            }
+            onMalformed.accept(String.valueOf(error.getMessage()));
+        }
+        return List.copyOf(addresses);
+    }
+
+    /// Parses `host`, `host:port`, `:port`, URLs with the schemes `http`, `https`, `unix` and `unixs`, and gRPC's
+    /// `unix:path` and `dns:///host:port`.
     public static EndpointAddress parse(String text) {
         var rest = text.strip();
         var scheme = "";
@@ -59,6 +84,9 @@ public record EndpointAddress(String text, boolean secure, String host, int port
         if (schemeEnd >= 0) {
             scheme = rest.substring(0, schemeEnd).toLowerCase(Locale.ROOT);
             rest = rest.substring(schemeEnd + 3);
+        } else if (isSocketWithoutSlashes(rest)) {
+            scheme = rest.substring(0, rest.indexOf(':'));
+            rest = rest.substring(scheme.length() + 1);
         }
         switch (scheme) {
             case "unix", "unixs" -> {
@@ -83,9 +111,18 @@ public record EndpointAddress(String text, boolean secure, String host, int port
         }
     }
 
+    /// `unix:2379` is a port of the host `unix`.
+    private static boolean isSocketWithoutSlashes(String text) {
+        return (text.startsWith("unix:") || text.startsWith("unixs:")) && !text.matches("unixs?:\\+?\\d+(/.*)?");
+    }
+
+    /// Ignores a URL's user, path, query and fragment.
     private static EndpointAddress parseHostAndPort(String text, boolean secure, String rest) {
-        int slash = rest.indexOf('/');
-        var authority = slash < 0 ? rest : rest.substring(0, slash);
+        int end = 0;
+        while (end < rest.length() && "/?#".indexOf(rest.charAt(end)) < 0) {
+            end++;
+        }
+        var authority = rest.substring(text.contains("://") ? rest.lastIndexOf('@', end - 1) + 1 : 0, end);
         if (authority.chars().anyMatch(c -> c == ',' || c == ';' || Character.isWhitespace(c))
                 || rest.contains("://")) {
             throw new IllegalArgumentException("endpoint \"" + text
@@ -98,9 +135,9 @@ public record EndpointAddress(String text, boolean secure, String host, int port
         if (colon > authority.lastIndexOf(']') && (bracketed || authority.indexOf(':') == colon)) {
             host = authority.substring(0, colon);
             try {
-                port = Integer.parseInt(authority.substring(colon + 1));
-            } catch (NumberFormatException e) {
-                throw new IllegalArgumentException("endpoint \"" + text + "\" has a non-numeric port", e);
+                port = Ports.parse(authority.substring(colon + 1));
+            } catch (IllegalArgumentException e) {
+                throw new IllegalArgumentException("endpoint \"" + text + "\" has an " + e.getMessage(), e);
             }
         }
         if (bracketed && host.endsWith("]")) {
@@ -109,7 +146,7 @@ public record EndpointAddress(String text, boolean secure, String host, int port
                 host = Ipv6Zones.decode(host);
             }
         }
-        if (host.isEmpty() || port < 1 || port > 65535) {
+        if (authority.isEmpty() || authority.equals("[]") || port == 0) {
             throw new IllegalArgumentException("endpoint \"" + text + "\" is not host:port");
         }
         return new EndpointAddress(text, secure, host, port);
@@ -133,8 +170,18 @@ public record EndpointAddress(String text, boolean secure, String host, int port
         return withPort(Ipv6Zones.withoutZone(host));
     }
 
+    /// Returns the name that Go verifies for a Unix socket: its file name without a port. Null if that is no host
+    /// name.
+    public @Nullable String socketName() {
+        var name = host.substring(host.lastIndexOf('/') + 1).replaceFirst(":[^:]*$", "");
+        return name.matches("[\\w.-]+") ? name : null;
+    }
+
     /// Returns the host and port of a TCP endpoint as a URL has them.
     public String urlAuthority() {
+        if (host.isEmpty()) {
+            return withPort(Hosts.LOCAL);
+        }
         return withPort(Ipv6Zones.hasZone(host) ? host.replace("%", "%25") : host);
     }
 

@@ -90,6 +90,9 @@ public final class CertificateVerifier {
             throw new VerificationException("x509: cannot verify a server without its host name");
         }
         var host = peer.replaceFirst("^([^:]*|\\[.*]):\\d+$", "$1");
+        if (host.isEmpty()) {
+            throw new VerificationException("x509: cannot verify a server without its host name; add it to " + peer);
+        }
         if (host.contains(":")) {
             host = host.replaceFirst("%[^]]*", ""); // a certificate names an IPv6 address without its zone
         }

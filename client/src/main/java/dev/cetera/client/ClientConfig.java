@@ -11,7 +11,8 @@ import java.util.function.Supplier;
 /// The configuration of a [Client]. Create it with [Client#builder], which supplies the defaults.
 ///
 /// @param endpoints each as `host:port`, optionally prefixed with `http://`, `https://`, `unix://`, `unixs://` or
-///     `dns:///`. An element may hold several endpoints, separated by commas
+///     `dns:///`. An empty host is the local host. An element may hold several endpoints, separated by commas,
+///     or none
 /// @param login the credentials; empty for unauthenticated requests
 /// @param tls the TLS settings for all endpoints in their scope. If empty, endpoints with a TLS scheme use TLS with the
 ///     JVM's trusted CAs, and all endpoints do if the first one has a TLS scheme; the rest use plaintext

@@ -123,6 +123,18 @@ class ConnectingTest {
     }
 
     @Test
+    void emptyHostIsLocalAndEmptyElementsAreSkipped() throws IOException {
+        var endpoint = scope.closing(new FakeMember(3)).endpoint();
+        var portOnly = endpoint.substring(endpoint.lastIndexOf(':'));
+        try (var client = Client.builder().endpoints("", portOnly).connect()) {
+            assertThat(client.kv().within(TIMEOUT).get("a").header().memberId()).isEqualTo(3);
+            assertThat(client.endpoints()).containsExactly(portOnly);
+        }
+        assertThatThrownBy(() -> Client.builder().endpoints("", ",").connect())
+                .hasMessageContaining("no available endpoints");
+    }
+
+    @Test
     void unixSocketEndpointIsSupported() throws Exception {
         var file = Files.createTempDirectory("client").resolve("member");
         var eventLoops = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());

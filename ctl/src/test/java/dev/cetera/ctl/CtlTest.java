@@ -81,6 +81,18 @@ class CtlTest {
     @Test
     void emptyEndpointListFails() {
         assertFails(2, "etcdclient: no available endpoints", "get", "a", "--endpoints=");
+        assertThat(runCtl(Map.of("ETCDCTL_ENDPOINTS", "\"\","), "get", "a").err())
+                .contains("no available endpoints");
+    }
+
+    @Test
+    void aMalformedEndpointBesideOthersIsReportedAndFailsItsOwnCheck() throws IOException {
+        var result = runCtl("endpoint", "health", "--endpoints=a:," + closedEndpoint(), "--command-timeout=100ms");
+        assertThat(result.code()).isEqualTo(1);
+        assertThat(result.err())
+                .startsWith("Warning: endpoint \"a:\" is not host:port\n")
+                .contains("a: is unhealthy")
+                .endsWith("Error: unhealthy cluster\n");
     }
 
     /// Scripts often append a comma to each endpoint.

@@ -4,7 +4,9 @@ import dev.cetera.config.Config;
 import dev.cetera.config.ProxySetting;
 import dev.cetera.config.Settings;
 import dev.cetera.endpoint.EndpointAddress;
+import dev.cetera.endpoint.Hosts;
 import dev.cetera.endpoint.SrvRecord;
+import dev.cetera.golang.GoCsv;
 import dev.cetera.logs.Log;
 import dev.cetera.net.EventLoops;
 import dev.cetera.peer.client.Dialer;
@@ -13,7 +15,6 @@ import dev.cetera.tls.AllowedNames;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.tls.TlsPolicy;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.UnknownHostException;
@@ -35,7 +36,7 @@ final class ProxyEndpoints {
     ///
     /// @param identity the trusted CA, and the certificate to present when targets are verified
     /// @throws IOException if there is no endpoint, or one is the proxy itself
-    /// @throws IllegalArgumentException if an endpoint is malformed
+    /// @throws IllegalArgumentException if all endpoints are malformed
     static List<Endpoint> of(
             Settings flags, Config.Tls identity, InetSocketAddress listenAddress, EventLoops eventLoops)
             throws IOException {
@@ -51,10 +52,10 @@ final class ProxyEndpoints {
             }
         }
         if (endpoints.isEmpty()) {
-            endpoints =
-                    EndpointAddress.split(List.of(String.join(",", flags.get(ProxySetting.ENDPOINTS)) + ",")).stream()
-                            .map(text -> new Endpoint(EndpointAddress.parse(text), 0, 0))
-                            .toList();
+            var texts = EndpointAddress.split(GoCsv.split(String.join(",", flags.get(ProxySetting.ENDPOINTS))));
+            endpoints = EndpointAddress.parseUsable(texts, error -> LOG.warning(error + "; ignoring it")).stream()
+                    .map(address -> new Endpoint(address, 0, 0))
+                    .toList();
         }
         if (endpoints.isEmpty()) {
             throw new IOException("no endpoints found");
@@ -113,7 +114,7 @@ final class ProxyEndpoints {
             return false;
         }
         try {
-            for (var address : InetAddress.getAllByName(endpoint.host())) {
+            for (var address : Hosts.addresses(endpoint.host())) {
                 boolean local = address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
                 if (address.equals(listenAddress.getAddress())
                         || address.isAnyLocalAddress()

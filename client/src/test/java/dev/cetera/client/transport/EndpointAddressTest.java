@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.endpoint.EndpointAddress;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -33,9 +34,9 @@ class EndpointAddressTest {
 
     @Test
     void errorQuotesTheInvalidEndpoint() {
-        for (var text :
-                new String[] {"ftp://a:1", "http://:1", "a:x", "a:0", "a:70000", "unix://", "dns:///", "dns://b/a:1", ""
-                }) {
+        for (var text : new String[] {
+            "ftp://a:1", "http://", ":", "a:x", "a:0", "a:70000", "unix://", "dns:///", "dns://b/a:1", ""
+        }) {
             assertThatThrownBy(() -> EndpointAddress.parse(text)).hasMessageContaining("\"" + text + "\"");
         }
     }
@@ -60,5 +61,30 @@ class EndpointAddressTest {
         assertThat(address.authority()).isEqualTo("[fe80::1]:1");
         assertThat(address.urlAuthority()).isEqualTo("[fe80::1%25br-lan]:1");
         assertThat(EndpointAddress.parse("[fe80::1%251]:1").host()).isEqualTo("fe80::1%251");
+    }
+
+    @Test
+    void anEmptyHostIsLocalAndHasNoName() {
+        var address = EndpointAddress.parse(":2379");
+        assertThat(address.text()).isEqualTo(":2379");
+        assertThat(address.authority()).isEqualTo(":2379");
+        assertThat(address.urlAuthority()).isEqualTo("127.0.0.1:2379");
+    }
+
+    @Test
+    void unixIsAHostOnlyBeforeAPort() {
+        assertThat(EndpointAddress.parse("unix:2379")).isEqualTo(new EndpointAddress("unix:2379", false, "unix", 2379));
+        assertThat(EndpointAddress.parse("unixs:a:1")).isEqualTo(new EndpointAddress("unixs:a:1", true, "a:1", -1));
+    }
+
+    @Test
+    void aListNeedsOneUsableEndpoint() {
+        assertThat(EndpointAddress.split(List.of("", ",a:1", " "))).containsExactly("a:1");
+        var errors = new ArrayList<String>();
+        assertThat(EndpointAddress.parseUsable(List.of("a:", "b:1"), errors::add))
+                .containsExactly(EndpointAddress.parse("b:1"));
+        assertThat(errors).singleElement().asString().contains("\"a:\"");
+        assertThatThrownBy(() -> EndpointAddress.parseUsable(List.of("a:", "b:"), errors::add))
+                .hasMessageContaining("\"a:\"");
     }
 }

@@ -2,6 +2,7 @@ package dev.cetera.ctl.rpc;
 
 import dev.cetera.client.call.ConnectFailures;
 import dev.cetera.endpoint.EndpointAddress;
+import dev.cetera.endpoint.Hosts;
 import dev.cetera.version.StartupResponse;
 import java.io.EOFException;
 import java.io.IOException;
@@ -10,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -68,10 +70,13 @@ public final class ConnectionDiagnosis {
         var results = new ConcurrentSkipListSet<String>();
         var threads = new ArrayList<Thread>();
         for (var diagnosis : diagnoses) {
-            threads.add(Thread.ofPlatform()
-                    .name("diagnosis")
-                    .daemon()
-                    .start(() -> diagnosis.get().ifPresent(results::add)));
+            threads.add(Thread.ofPlatform().name("diagnosis").daemon().start(() -> {
+                try {
+                    diagnosis.get().ifPresent(results::add);
+                } catch (IllegalArgumentException _) {
+                    // The command has reported the malformed endpoint or TLS file.
+                }
+            }));
         }
         long deadline = System.nanoTime() + timeout.toNanos();
         for (var thread : threads) {
@@ -93,8 +98,10 @@ public final class ConnectionDiagnosis {
     }
 
     private Optional<String> diagnose() {
-        var address = new InetSocketAddress(endpointAddress.host(), endpointAddress.port());
-        if (address.isUnresolved()) {
+        InetSocketAddress address;
+        try {
+            address = new InetSocketAddress(Hosts.addresses(endpointAddress.host())[0], endpointAddress.port());
+        } catch (UnknownHostException _) {
             return Optional.of(ConnectFailures.NO_SUCH_HOST);
         }
         try (var socket = new Socket()) {
@@ -113,7 +120,9 @@ public final class ConnectionDiagnosis {
     }
 
     private Optional<String> checkHandshake(Socket socket) throws IOException {
-        var name = encryption.serverName() == null ? endpointAddress.host() : encryption.serverName();
+        // For an empty host, the JDK would verify the name of the address.
+        var host = endpointAddress.host().isEmpty() ? endpointAddress.authority() : endpointAddress.host();
+        var name = encryption.serverName() == null ? host : encryption.serverName();
         var context = encryption.context();
         try (var tlsSocket =
                 (SSLSocket) context.getSocketFactory().createSocket(socket, name, endpointAddress.port(), true)) {

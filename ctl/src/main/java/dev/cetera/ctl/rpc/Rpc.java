@@ -7,7 +7,6 @@ import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.client.call.StreamCall;
 import dev.cetera.client.call.TransportConfig;
 import dev.cetera.client.raw.RawClient;
-import dev.cetera.endpoint.EndpointAddress;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -67,7 +66,7 @@ public final class Rpc implements AutoCloseable {
 
     private static TransportConfig settings(Target target, ExecutorService executor) {
         return new TransportConfig(
-                target.endpoints().stream().map(EndpointAddress::parse).toList(),
+                target.addresses(),
                 target.sslContext(),
                 TransportConfig.Scope.ALL_BUT_HTTP,
                 target.encryption().serverName(),

@@ -74,6 +74,13 @@ public record Target(
         NONE
     }
 
+    /// Returns the endpoints that are well-formed. A command that calls each endpoint fails at the others.
+    ///
+    /// @throws IllegalArgumentException if all are malformed
+    public List<EndpointAddress> addresses() {
+        return EndpointAddress.parseUsable(endpoints, _ -> {});
+    }
+
     /// Returns a client for this target, authenticated if there are credentials.
     public Client client() {
         return login == null ? builder().connect() : connect(builder(), dialTimeout);
@@ -102,7 +109,7 @@ public record Target(
     private ClientBuilder builder() {
         Preloader.preloadTransport();
         var builder = Client.builder()
-                .endpoints(endpoints)
+                .endpoints(addresses().stream().map(EndpointAddress::text).toList())
                 .dialTimeout(Duration.ZERO)
                 .keepAlive(keepAliveTime, keepAliveTimeout)
                 .maxSendBytes(limits.sendBytes())
@@ -122,8 +129,8 @@ public record Target(
     /// Returns the TLS context, or null for cleartext. If any endpoint requires TLS, it applies to all except
     /// `http://` endpoints.
     public @Nullable SSLContext sslContext() {
-        boolean useTls = encryption.mode() == TlsMode.UNLESS_HTTP
-                || endpoints.stream().map(EndpointAddress::parse).anyMatch(EndpointAddress::secure);
+        boolean useTls =
+                encryption.mode() == TlsMode.UNLESS_HTTP || addresses().stream().anyMatch(EndpointAddress::secure);
         if (!useTls) {
             return null;
         }

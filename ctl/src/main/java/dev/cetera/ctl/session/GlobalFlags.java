@@ -6,6 +6,8 @@ import dev.cetera.client.call.TransportConfig;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.line.Flags;
 import dev.cetera.ctl.rpc.Target;
+import dev.cetera.endpoint.EndpointAddress;
+import dev.cetera.golang.GoCsv;
 import dev.cetera.golang.GoDuration;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.version.Releases;
@@ -188,7 +190,7 @@ public final class GlobalFlags {
     static List<String> endpoints(Flags flags) throws CommandException {
         var domain = flags.text("discovery-srv");
         if (domain.isEmpty()) {
-            return flags.list("endpoints");
+            return EndpointAddress.split(GoCsv.split(flags.text("endpoints")));
         }
         try {
             var discovered = Client.builder()

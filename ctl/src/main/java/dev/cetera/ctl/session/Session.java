@@ -20,6 +20,7 @@ import dev.cetera.ctl.rpc.ConnectionDiagnosis;
 import dev.cetera.ctl.rpc.Rpc;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.rpc.Target;
+import dev.cetera.endpoint.EndpointAddress;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.golang.RawText;
 import dev.cetera.version.Feature;
@@ -198,6 +199,9 @@ public final class Session implements AutoCloseable {
             targets.add(target);
             if (target.endpoints().isEmpty()) {
                 throw new CommandException(ExitCode.BAD_CONNECTION, "etcdclient: no available endpoints");
+            }
+            if (target.endpoints().size() > 1) {
+                var _ = EndpointAddress.parseUsable(target.endpoints(), error -> warn("Warning: " + error));
             }
             // Validate the output format before sending any request.
             var _ = format();

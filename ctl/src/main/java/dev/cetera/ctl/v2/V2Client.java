@@ -2,6 +2,7 @@ package dev.cetera.ctl.v2;
 
 import dev.cetera.ctl.rpc.Countdown;
 import dev.cetera.ctl.v2.V2Request.Kind;
+import dev.cetera.endpoint.Hosts;
 import dev.cetera.endpoint.Ipv6Zones;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.version.StartupResponse;
@@ -186,7 +187,8 @@ final class V2Client implements AutoCloseable {
         options.trace().accept("cURL Command: curl -X " + request.method() + " " + url + data);
         HttpRequest.Builder builder;
         try {
-            builder = HttpRequest.newBuilder(Ipv6Zones.toUri(url));
+            builder = HttpRequest.newBuilder(
+                    Ipv6Zones.toUri(url.replaceFirst("^http://:", "http://" + Hosts.LOCAL + ":")));
         } catch (IllegalArgumentException _) {
             throw new ConnectException(
                     "unsupported endpoint " + GoStrconv.quote(endpoint) + ", expected http[s]://HOST:PORT");
