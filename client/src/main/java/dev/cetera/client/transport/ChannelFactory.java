@@ -37,6 +37,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -105,24 +106,9 @@ final class ChannelFactory {
     }
 
     private ManagedChannel newChannel(EndpointAddress endpointAddress) {
-        NettyChannelBuilder builder;
-        if (endpointAddress.isSocketFile()) {
-            if (!Epoll.isAvailable()) {
-                throw new IllegalArgumentException("unix:// endpoints require Linux");
-            }
-            builder = NettyChannelBuilder.forAddress(new DomainSocketAddress(endpointAddress.host()))
-                    .channelFactory(() -> installSpool(new EpollDomainSocketChannel()), DomainSocketAddress.class)
-                    .overrideAuthority(endpointAddress.authority());
-        } else if (Epoll.isAvailable()) {
-            builder = tcpChannelBuilder(endpointAddress)
-                    .channelFactory(() -> installSpool(new EpollSocketChannel()), InetSocketAddress.class)
-                    .withOption(EpollChannelOption.TCP_KEEPIDLE, KEEPALIVE_IDLE_SECONDS)
-                    .withOption(EpollChannelOption.TCP_KEEPINTVL, KEEPALIVE_INTERVAL_SECONDS)
-                    .withOption(EpollChannelOption.TCP_KEEPCNT, KEEPALIVE_PROBES);
-        } else {
-            builder = tcpChannelBuilder(endpointAddress)
-                    .channelFactory(() -> installSpool(new NioSocketChannel()), InetSocketAddress.class);
-        }
+        var builder = endpointAddress.isSocketFile()
+                ? socketChannelBuilder(endpointAddress)
+                : tcpChannelBuilder(endpointAddress);
         var tlsContext = sslContextFor(endpointAddress);
         if (tlsContext != null) {
             builder.sslContext(tlsContext).negotiationType(NegotiationType.TLS);
@@ -156,18 +142,55 @@ final class ChannelFactory {
     /// Returns a builder for a TCP endpoint. gRPC's own resolver is missing from a fat jar that does not merge
     /// service files. It also rejects host names that are invalid in a URI, such as Docker Compose's names with an
     /// underscore and many IPv6 zones.
-    @SuppressWarnings("deprecation") // no other API sets a resolver for a single channel
     private NettyChannelBuilder tcpChannelBuilder(EndpointAddress endpointAddress) {
+        var fallback = new FamilyFallback();
+        var builder = builderWithResolver(
+                endpointAddress,
+                args -> new HostNameResolver(
+                        endpointAddress,
+                        transportConfig.executor(),
+                        args.getSynchronizationContext(),
+                        args.getProxyDetector(),
+                        fallback));
+        if (!Epoll.isAvailable()) {
+            return builder.channelFactory(
+                    () -> installSpool(fallback.install(new NioSocketChannel())), InetSocketAddress.class);
+        }
+        return builder.channelFactory(
+                        () -> installSpool(fallback.install(new EpollSocketChannel())), InetSocketAddress.class)
+                .withOption(EpollChannelOption.TCP_KEEPIDLE, KEEPALIVE_IDLE_SECONDS)
+                .withOption(EpollChannelOption.TCP_KEEPINTVL, KEEPALIVE_INTERVAL_SECONDS)
+                .withOption(EpollChannelOption.TCP_KEEPCNT, KEEPALIVE_PROBES);
+    }
+
+    /// Returns a builder for a Unix socket. Its certificate may name `localhost` or, as Go requires, the socket's
+    /// file.
+    private NettyChannelBuilder socketChannelBuilder(EndpointAddress endpointAddress) {
+        if (!Epoll.isAvailable()) {
+            throw new IllegalArgumentException("unix:// endpoints require Linux");
+        }
+        var fileName = usesTls(endpointAddress) ? endpointAddress.socketName() : null;
+        if (fileName == null || fileName.equals(endpointAddress.authority()) || transportConfig.serverName() != null) {
+            return NettyChannelBuilder.forAddress(new DomainSocketAddress(endpointAddress.host()))
+                    .channelFactory(() -> installSpool(new EpollDomainSocketChannel()), DomainSocketAddress.class)
+                    .overrideAuthority(endpointAddress.authority());
+        }
+        // gRPC assumes this address type of every resolver factory, and only compares the two.
+        return builderWithResolver(
+                        endpointAddress,
+                        args -> new SocketNameResolver(endpointAddress.host(), endpointAddress.authority(), fileName))
+                .channelFactory(() -> installSpool(new EpollDomainSocketChannel()), InetSocketAddress.class);
+    }
+
+    @SuppressWarnings("deprecation") // no other API sets a resolver for a single channel
+    private static NettyChannelBuilder builderWithResolver(
+            EndpointAddress endpointAddress, Function<NameResolver.Args, NameResolver> resolvers) {
         return NettyChannelBuilder.forTarget(
                         "host:///" + URLEncoder.encode(endpointAddress.authority(), StandardCharsets.UTF_8))
                 .nameResolverFactory(new NameResolver.Factory() {
                     @Override
                     public NameResolver newNameResolver(URI target, NameResolver.Args args) {
-                        return new HostNameResolver(
-                                endpointAddress,
-                                transportConfig.executor(),
-                                args.getSynchronizationContext(),
-                                args.getProxyDetector());
+                        return resolvers.apply(args);
                     }
 
                     @Override

@@ -1,6 +1,7 @@
 package dev.cetera.client.transport;
 
 import dev.cetera.endpoint.EndpointAddress;
+import dev.cetera.endpoint.Hosts;
 import dev.cetera.endpoint.Ipv6Zones;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
@@ -8,7 +9,6 @@ import io.grpc.ProxyDetector;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.Arrays;
@@ -26,6 +26,7 @@ final class HostNameResolver extends NameResolver {
     private final Executor blockingExecutor;
     private final SynchronizationContext context;
     private final ProxyDetector proxyDetector;
+    private final FamilyFallback fallback;
 
     /// Null before the start and after the shutdown.
     private @Nullable Listener2 listener;
@@ -40,11 +41,13 @@ final class HostNameResolver extends NameResolver {
             EndpointAddress endpointAddress,
             Executor blockingExecutor,
             SynchronizationContext context,
-            ProxyDetector proxyDetector) {
+            ProxyDetector proxyDetector,
+            FamilyFallback fallback) {
         this.endpointAddress = endpointAddress;
         this.blockingExecutor = blockingExecutor;
         this.context = context;
         this.proxyDetector = proxyDetector;
+        this.fallback = fallback;
     }
 
     @Override
@@ -89,9 +92,11 @@ final class HostNameResolver extends NameResolver {
                 return List.of(new EquivalentAddressGroup(proxied));
             }
         }
-        return Arrays.stream(InetAddress.getAllByName(host))
-                .map(address -> new EquivalentAddressGroup(new InetSocketAddress(address, endpointAddress.port())))
+        var addresses = Arrays.stream(Hosts.addresses(host))
+                .map(address -> new InetSocketAddress(address, endpointAddress.port()))
                 .toList();
+        fallback.setAddresses(addresses);
+        return addresses.stream().map(EquivalentAddressGroup::new).toList();
     }
 
     /// Drops an outcome that arrives after the shutdown. gRPC would schedule a retry on a stopped event loop, and
@@ -111,7 +116,7 @@ final class HostNameResolver extends NameResolver {
     }
 
     @SuppressWarnings("deprecation") // the replacement is missing from the oldest supported grpc-java
-    private static ResolutionResult toResolutionResult(List<EquivalentAddressGroup> addresses) {
+    static ResolutionResult toResolutionResult(List<EquivalentAddressGroup> addresses) {
         return ResolutionResult.newBuilder().setAddresses(addresses).build();
     }
 }

@@ -28,7 +28,11 @@ class HostNameResolverTest {
     private final SynchronizationContext context = new SynchronizationContext((thread, e) -> reports.add(e));
     private ProxyDetector detector = address -> null;
     private final HostNameResolver resolver = new HostNameResolver(
-            EndpointAddress.parse("127.0.0.1:2379"), lookups::add, context, address -> detector.proxyFor(address));
+            EndpointAddress.parse("127.0.0.1:2379"),
+            lookups::add,
+            context,
+            address -> detector.proxyFor(address),
+            new FamilyFallback());
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
