@@ -4,6 +4,7 @@ import dev.cetera.config.CommandLine.Outcome;
 import dev.cetera.config.Config;
 import dev.cetera.config.ProxyCommand;
 import dev.cetera.config.ProxySetting;
+import dev.cetera.endpoint.Hosts;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.logs.Logs;
@@ -118,8 +119,12 @@ final class ProxyProgram {
 
     private static InetSocketAddress listenAddress(Outcome.Proxy command) throws IOException {
         var url = command.listenUrl();
-        int port = Integer.parseInt(url.port());
-        var address = url.host().isEmpty() ? new InetSocketAddress(port) : new InetSocketAddress(url.host(), port);
+        InetSocketAddress address;
+        try {
+            address = Hosts.listenAddress(url.host(), url.port());
+        } catch (IllegalArgumentException e) {
+            throw new IOException("listen tcp " + url.address() + ": " + e.getMessage(), e);
+        }
         if (address.isUnresolved()) {
             throw new IOException("listen tcp " + url.address() + ": lookup " + url.host() + ": no such host");
         }

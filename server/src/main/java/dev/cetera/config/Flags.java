@@ -102,12 +102,21 @@ final class Flags {
     }
 
     /// Validates and sets a known flag.
-    void set(String name, String value) throws BadLiteral {
+    void set(String name, String text) throws BadLiteral {
         var spec = spec(name);
+        var value = spec.kind() == FlagSpec.Kind.URLS ? urlsValue(spec, text) : text;
         var _ = spec.parse(value);
         boolean appends = spec.kind() == FlagSpec.Kind.GATES || (repeatableLists && spec.kind() == FlagSpec.Kind.LIST);
         values.put(name, appends && isSet(name) ? text(name) + "," + value : value);
         explicitlySet.add(name);
+    }
+
+    /// As in etcd, an empty text keeps a member's URLs, and a proxy ignores the path of a URL.
+    private String urlsValue(FlagSpec spec, String text) {
+        if (text.isEmpty() && !spec.defaultValue().isEmpty()) {
+            return text(spec.name());
+        }
+        return repeatableLists ? text.replaceAll("(?i)(https?://[^/,]*)/[^,]*", "$1") : text;
     }
 
     /// Sets a known flag to a value that is already validated.

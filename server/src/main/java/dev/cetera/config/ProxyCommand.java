@@ -138,7 +138,9 @@ public enum ProxyCommand {
         var error = new Flags.BadFlag("invalid --listen-addr " + GoStrconv.quote(text) + ", expected host:port");
         try {
             var url = Url.parse("http://" + text);
-            if (!url.port().matches("[0-9]{1,5}") || Integer.parseInt(url.port()) > MAX_PORT) {
+            // An empty port is any, and a name is looked up at the start.
+            long port = FlagValues.parseDecimal(url.port()).orElse(0);
+            if (port < 0 || port > MAX_PORT) {
                 throw error;
             }
             return url;

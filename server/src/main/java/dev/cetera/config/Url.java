@@ -3,32 +3,36 @@ package dev.cetera.config;
 import dev.cetera.config.FlagValues.BadLiteral;
 import dev.cetera.golang.GoStrconv;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /// A listen or advertise URL, such as `http://127.0.0.1:2379`. URLs are ordered by their text. Immutable.
 ///
 /// @param scheme `http`, `https`, `unix` or `unixs`
-/// @param host   a host name or an IP literal without brackets, or the absolute path of a socket; may be empty
+/// @param host   a host name or an IP literal without brackets, or the path of a socket; may be empty
 /// @param port   the port as it was written; empty after a path
 public record Url(String scheme, String host, String port) implements Comparable<Url> {
     private static final Pattern URL_PATTERN = Pattern.compile("([a-zA-Z][a-zA-Z0-9+.-]*)://([^/?#]*)(.*)");
+    private static final Pattern SOCKET = Pattern.compile("(?i)(unixs?):(?://)?+([^?#]*[^?#/])");
     private static final Pattern OPAQUE = Pattern.compile("[a-zA-Z][a-zA-Z0-9+.-]*:.*");
     private static final Pattern HOST_PORT = Pattern.compile("(?:\\[([^\\[\\]]*)]|([^:\\[\\]]*)):([^:\\[\\]]*)");
 
-    /// Parses a comma-separated list and sorts it, as etcd does.
+    /// Parses a comma-separated list, sorts it and drops repetitions, as etcd does.
     static List<Url> parseList(String text) throws BadLiteral {
         var urls = new ArrayList<Url>();
         for (var element : text.split(",", -1)) {
             urls.add(parse(element.strip()));
         }
-        urls.sort(Comparator.naturalOrder());
-        return List.copyOf(urls);
+        return urls.stream().distinct().sorted().toList();
     }
 
     static Url parse(String text) throws BadLiteral {
+        var socket = SOCKET.matcher(text);
+        if (socket.matches() && !socket.group(2).matches("[^/]*:[^:/]+")) {
+            return new Url(socket.group(1).toLowerCase(Locale.ROOT), socket.group(2), "");
+        }
         var matcher = URL_PATTERN.matcher(text);
         if (!matcher.matches()) {
             if (text.indexOf(':') > 0 && !OPAQUE.matcher(text).matches()) {
@@ -37,7 +41,7 @@ public record Url(String scheme, String host, String port) implements Comparable
             }
             throw badScheme(text);
         }
-        var scheme = matcher.group(1).toLowerCase(java.util.Locale.ROOT);
+        var scheme = matcher.group(1).toLowerCase(Locale.ROOT);
         if (!List.of("http", "https", "unix", "unixs").contains(scheme)) {
             throw badScheme(text);
         }
@@ -63,9 +67,9 @@ public record Url(String scheme, String host, String port) implements Comparable
         return new BadLiteral("URL scheme must be http, https, unix, or unixs: " + text);
     }
 
-    /// Returns `host:port`, with an IPv6 literal in brackets, or the absolute path of a socket.
+    /// Returns `host:port`, with an IPv6 literal in brackets, or the path of a socket.
     public String address() {
-        if (host.startsWith("/")) {
+        if (host.startsWith("/") || (isSocketFile() && port.isEmpty())) {
             return host;
         }
         return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;

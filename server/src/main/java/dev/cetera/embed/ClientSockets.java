@@ -7,7 +7,6 @@ import dev.cetera.net.BindFailure;
 import dev.cetera.net.ListeningChannels;
 import io.netty.channel.ServerChannel;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
@@ -32,11 +31,14 @@ public final class ClientSockets implements AutoCloseable {
         boolean reusePort = config.settings().get(MemberSetting.SOCKET_REUSE_PORT);
         channelsByAddress.values().removeIf(channel -> !channel.isOpen());
         for (var url : urls) {
-            if (url.isSocketFile() || url.port().equals("0") || channelsByAddress.containsKey(url.address())) {
+            if (url.isSocketFile() || channelsByAddress.containsKey(url.address())) {
+                continue;
+            }
+            var address = Listeners.tcpAddress(url);
+            if (address.getPort() == 0) {
                 continue;
             }
             try {
-                var address = new InetSocketAddress(url.host(), Integer.parseInt(url.port()));
                 channelsByAddress.put(url.address(), ListeningChannels.open(address, reusePort));
             } catch (IOException e) {
                 throw new BindFailure("tcp", url.address(), e);

@@ -41,7 +41,7 @@ final class ClusterCaSettings {
         var urlHosts = Stream.concat(urls(config), config.addresses().listenMetrics().stream())
                 .map(url -> Ipv6Zones.withoutZone(url.host()))
                 .filter(host -> !host.isEmpty()
-                        && !host.startsWith("/")
+                        && !host.contains("/")
                         && !List.of("0.0.0.0", "::").contains(host));
         var hosts = Stream.concat(
                 urlHosts, settings.get(MemberSetting.CLUSTER_CA_SAN).stream().map(String::strip));

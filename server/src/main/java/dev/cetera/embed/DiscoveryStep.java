@@ -7,7 +7,6 @@ import dev.cetera.logs.Log;
 import dev.cetera.net.BindFailure;
 import dev.cetera.tls.ServerTls;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.List;
 
@@ -49,8 +48,9 @@ final class DiscoveryStep {
         }
         for (var url : config.addresses().listenPeer()) {
             if (!url.isSocketFile() && !config.settings().get(MemberSetting.SOCKET_REUSE_PORT)) {
+                var address = Listeners.tcpAddress(url);
                 try (var socket = new ServerSocket()) {
-                    socket.bind(new InetSocketAddress(url.host(), Integer.parseInt(url.port())));
+                    socket.bind(address);
                 } catch (IOException e) {
                     throw new BindFailure("tcp", url.address(), e);
                 }

@@ -9,9 +9,11 @@ import dev.cetera.config.TlsSide;
 import dev.cetera.config.Url;
 import dev.cetera.discovery.Discovery;
 import dev.cetera.disk.Disk;
+import dev.cetera.endpoint.Hosts;
 import dev.cetera.endpoint.Ipv6Zones;
 import dev.cetera.listener.MuxListener;
 import dev.cetera.logs.Log;
+import dev.cetera.net.BindFailure;
 import dev.cetera.net.EventLoops;
 import dev.cetera.net.ListenOptions;
 import dev.cetera.net.ListenOptions.ServedProtocols;
@@ -208,7 +210,7 @@ public final class Listeners {
     public List<MuxListener.Address> clientAddresses() throws IOException {
         var urls = config.addresses().listenClient();
         for (var url : httpUrls()) {
-            boolean isAnyPort = !url.isSocketFile() && url.port().equals("0");
+            boolean isAnyPort = !url.isSocketFile() && tcpAddress(url).getPort() == 0;
             if (!isAnyPort && urls.stream().anyMatch(other -> other.address().equals(url.address()))) {
                 throw new IOException(
                         "cannot bind both --listen-client-urls and --listen-client-http-urls on the same url " + url);
@@ -388,7 +390,7 @@ public final class Listeners {
         }
     }
 
-    private MuxListener.Address address(Url url, ListenerSecurity listenerSecurity) {
+    private MuxListener.Address address(Url url, ListenerSecurity listenerSecurity) throws BindFailure {
         var options = new ListenOptions(ServedProtocols.BOTH, reusesPort(), Integer.MAX_VALUE);
         return new MuxListener.Address(socketAddress(url), url.address(), listenerSecurity, options);
     }
@@ -397,10 +399,18 @@ public final class Listeners {
         return config.settings().get(MemberSetting.SOCKET_REUSE_PORT);
     }
 
-    private SocketAddress socketAddress(Url url) {
-        return url.isSocketFile()
-                ? eventLoops.unixAddress(url.address())
-                : new InetSocketAddress(url.host(), Integer.parseInt(url.port()));
+    private SocketAddress socketAddress(Url url) throws BindFailure {
+        return url.isSocketFile() ? eventLoops.unixAddress(url.address()) : tcpAddress(url);
+    }
+
+    /// Returns the address of a listen URL. Only a program's own [Config] can have an empty host, which is
+    /// loopback.
+    static InetSocketAddress tcpAddress(Url url) throws BindFailure {
+        try {
+            return Hosts.listenAddress(url.host().isEmpty() ? Hosts.LOCAL : url.host(), url.port());
+        } catch (IllegalArgumentException e) {
+            throw new BindFailure("tcp", url.address(), e);
+        }
     }
 
     /// Formats the settings as etcd logs them.

@@ -1,8 +1,8 @@
 package dev.cetera.recovery;
 
+import dev.cetera.endpoint.Hosts;
 import dev.cetera.endpoint.Ipv6Zones;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
@@ -35,7 +35,7 @@ public final class PortProbe {
                 }
             }
             int port = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
-            for (var host : InetAddress.getAllByName(Ipv6Zones.decode(address.replaceAll("^\\[|]?:\\d+$", "")))) {
+            for (var host : Hosts.addresses(Ipv6Zones.decode(address.replaceAll("^\\[|]?:\\d+$", "")))) {
                 if (connect(new InetSocketAddress(host, port))) {
                     return true;
                 }

@@ -5,6 +5,7 @@ import dev.cetera.config.Config;
 import dev.cetera.config.ProxySetting;
 import dev.cetera.config.Settings;
 import dev.cetera.config.Url;
+import dev.cetera.endpoint.Hosts;
 import dev.cetera.http.BodyAdmissionHandler;
 import dev.cetera.http.HttpRouter;
 import dev.cetera.http.ops.OpsRoutes;
@@ -198,7 +199,7 @@ public final class GrpcProxy implements AutoCloseable {
         }
         var socket = url.isSocketFile()
                 ? eventLoops.unixAddress(url.address())
-                : new InetSocketAddress(url.host(), Integer.parseInt(url.port()));
+                : Hosts.listenAddress(url.host(), url.port());
         var listener = HttpListener.bind(
                 eventLoops,
                 new MuxListener.Address(socket, url.address(), url.isSecure() ? security : ListenerSecurity.NONE),

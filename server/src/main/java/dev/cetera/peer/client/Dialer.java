@@ -1,5 +1,6 @@
 package dev.cetera.peer.client;
 
+import dev.cetera.endpoint.Hosts;
 import dev.cetera.endpoint.Ipv6Zones;
 import dev.cetera.net.EventLoops;
 import dev.cetera.node.spi.PeerException;
@@ -19,7 +20,6 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.UnknownHostException;
@@ -71,7 +71,7 @@ public final class Dialer {
                 eventLoops,
                 tls,
                 timeout.toNanos(),
-                InetAddress::getAllByName,
+                Hosts::addresses,
                 lookup -> Thread.ofVirtual().name("resolve").start(lookup));
     }
 

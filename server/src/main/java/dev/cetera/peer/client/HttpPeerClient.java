@@ -20,6 +20,7 @@ import dev.cetera.api.leasepb.LeaseInternalRequest;
 import dev.cetera.api.leasepb.LeaseInternalResponse;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
+import dev.cetera.endpoint.Hosts;
 import dev.cetera.logs.Log;
 import dev.cetera.net.EventLoops;
 import dev.cetera.node.ForwarderTerm;
@@ -30,7 +31,6 @@ import dev.cetera.recovery.PortProbe;
 import dev.cetera.tls.ClientTls;
 import io.netty.handler.codec.http.HttpMethod;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -76,7 +76,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     /// @param electionMillis the election timeout, from which the connect and request timeouts are derived
     /// @param clusterId returns the cluster ID for the requests that carry it, or 0 while it is not known
     public HttpPeerClient(EventLoops eventLoops, ClientTls tls, long electionMillis, LongSupplier clusterId) {
-        this(eventLoops, tls, electionMillis, clusterId, InetAddress::getAllByName);
+        this(eventLoops, tls, electionMillis, clusterId, Hosts::addresses);
     }
 
     /// Creates a client with a custom resolver.

@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 
 /// A peer URL: scheme, host and port. Immutable.
 ///
-/// @param host a name or an IP literal, without brackets
+/// @param host a name or an IP literal, without brackets; empty for the local host
 public record PeerUrl(String scheme, String host, int port) {
-    private static final Pattern URL_PATTERN =
-            Pattern.compile("([a-zA-Z]+)://(?:\\[([0-9a-fA-F:.]+(?:%[\\w.~-]+)?)]|([^:/?#\\[\\]@\\s]+)):([0-9]{1,5})");
+    private static final Pattern URL_PATTERN = Pattern.compile(
+            "([a-zA-Z]+)://(?:\\[([0-9a-fA-F:.]+(?:%[\\w.~-]+)?)]|([^:/?#\\[\\]@\\s]*)):0*([0-9]{1,5})");
 
     /// Parses a peer URL, and returns null if it is malformed.
     public static @Nullable PeerUrl parse(String text) {

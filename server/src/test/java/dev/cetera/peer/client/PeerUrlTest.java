@@ -16,7 +16,8 @@ final class PeerUrlTest {
             ' http://a:1 '          | http://a:1
             127.0.0.1:2380          |
             http://127.0.0.1        |
-            http://:2380            |
+            http://:2380            | http://:2380
+            http://a:0002380        | http://a:2380
             http://a:0              |
             http://a:65536          |
             http://a:1/             |

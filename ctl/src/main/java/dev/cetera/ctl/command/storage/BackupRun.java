@@ -14,9 +14,9 @@ import dev.cetera.ctl.session.InterruptibleWait;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
+import dev.cetera.endpoint.Hosts;
 import dev.cetera.golang.GoStrconv;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -152,10 +152,8 @@ final class BackupRun {
                 matcher.matches() && !text.contains("/") && Integer.parseInt(matcher.group(2)) <= MAX_PORT,
                 flag + ": expected host:port");
         var host = matcher.group(1);
-        int port = Integer.parseInt(matcher.group(2));
         try {
-            var server = new MetricsServer(
-                    host.isEmpty() ? new InetSocketAddress(port) : new InetSocketAddress(host, port), metrics);
+            var server = new MetricsServer(Hosts.listenAddress(host, matcher.group(2)), metrics);
             session.onClose(server::close);
             session.log("serving metrics at http://" + host + ":" + server.port() + "/metrics");
         } catch (IOException e) {
