@@ -6,7 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.UnaryOperator;
+import java.util.function.Function;
 
 /// The initial members, as given by `--initial-cluster`. Immutable.
 public final class InitialCluster {
@@ -33,7 +33,7 @@ public final class InitialCluster {
         var urlsByName = new TreeMap<String, List<String>>();
         for (var entry : rawUrlsByName.entrySet()) {
             try {
-                urlsByName.put(entry.getKey(), PeerUrls.parse(entry.getValue()));
+                urlsByName.put(entry.getKey(), PeerUrls.parseFlag(entry.getValue()));
             } catch (BadClusterException e) {
                 throw new BadClusterException("error setting up initial cluster: " + e.getMessage());
             }
@@ -63,11 +63,9 @@ public final class InitialCluster {
 
     /// Checks that the local member's advertised peer URLs match its URLs in the initial cluster.
     ///
-    /// @param advertised validated as by [PeerUrls#parse]
-    /// @param resolver resolves the host name of a URL to an address; returns the URL unchanged if the host is an
-    ///     address or `localhost`
+    /// @param advertised validated as by [PeerUrls#parseFlag]
     /// @throws BadClusterException with etcd's message if they differ
-    public void checkAdvertised(String localName, List<String> advertised, UnaryOperator<String> resolver)
+    public void checkAdvertised(String localName, List<String> advertised, UrlResolver resolver)
             throws BadClusterException {
         var expected = urls(localName);
         var actual = advertised.stream().sorted().toList();
@@ -95,21 +93,37 @@ public final class InitialCluster {
                                 + " but missing from --initial-cluster=" + namedUrls);
     }
 
-    /// Compares two sorted lists of URLs after resolving them. Returns etcd's description of the difference, or an
-    /// empty string if they are equal.
-    public static String difference(List<String> a, List<String> b, UnaryOperator<String> resolver) {
+    /// Compares two sorted lists of URLs, and resolves them if they differ. Returns etcd's description of the
+    /// difference, or an empty string if they are equal.
+    public static String difference(List<String> a, List<String> b, UrlResolver resolver) {
         if (a.size() != b.size()) {
             return "len(" + quoted(a) + ") != len(" + quoted(b) + ")";
         }
-        var resolvedA = a.stream().map(resolver).sorted().toList();
-        var resolvedB = b.stream().map(resolver).sorted().toList();
-        for (int i = 0; i < a.size(); i++) {
-            if (!resolvedA.get(i).equals(resolvedB.get(i))) {
-                return "\"%s\"(resolved from \"%s\") != \"%s\"(resolved from \"%s\")"
-                        .formatted(resolvedA.get(i), a.get(i), resolvedB.get(i), b.get(i));
-            }
+        if (canonical(a).equals(canonical(b))) {
+            return "";
         }
-        return "";
+        var resolvedA = a.stream().map(resolver::resolve).toList();
+        var resolvedB = b.stream().map(resolver::resolve).toList();
+        var firstA = sorted(resolvedA, List::getFirst);
+        var firstB = sorted(resolvedB, List::getFirst);
+        if (canonical(firstA).equals(canonical(firstB))
+                || canonical(sorted(resolvedA, List::getLast)).equals(canonical(sorted(resolvedB, List::getLast)))) {
+            return "";
+        }
+        int i = 0;
+        while (PeerUrls.canonical(firstA.get(i)).equals(PeerUrls.canonical(firstB.get(i)))) {
+            i++;
+        }
+        return "\"%s\"(resolved from \"%s\") != \"%s\"(resolved from \"%s\")"
+                .formatted(firstA.get(i), a.get(i), firstB.get(i), b.get(i));
+    }
+
+    private static List<String> sorted(List<List<String>> resolved, Function<List<String>, String> family) {
+        return resolved.stream().map(family).sorted().toList();
+    }
+
+    private static List<String> canonical(List<String> urls) {
+        return urls.stream().map(PeerUrls::canonical).sorted().toList();
     }
 
     private static String quoted(List<String> urls) {

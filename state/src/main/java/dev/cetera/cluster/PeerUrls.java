@@ -1,17 +1,27 @@
 package dev.cetera.cluster;
 
+import java.net.Inet6Address;
+import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /// Parses lists of URLs of the form `scheme://host:port`, as used in flags and in the membership.
 ///
-/// The URLs are hashed into IDs and compared as exact strings, so they are normalized to the form that Go prints: the
-/// scheme in lowercase, everything else unchanged.
+/// The URLs are hashed into IDs, so they are normalized to the form that Go prints: the scheme in lowercase, everything
+/// else unchanged. Their [canonical][#canonical] form serves only comparisons.
 public final class PeerUrls {
+    /// The default of `--initial-advertise-peer-urls`. It does not show a move, because an ordinary restart often
+    /// omits the bootstrap flags.
+    public static final List<String> DEFAULT = List.of("http://localhost:2380");
+
     private static final Set<String> SCHEMES = Set.of("http", "https", "unix", "unixs");
 
     /// Text that Go's URL parser rejects in the host or user info. An etcd member crashes on such a URL in the log.
@@ -21,18 +31,39 @@ public final class PeerUrls {
     /// Brackets are invalid only in the user info; in the host they enclose an IPv6 address.
     private static final Pattern BRACKET = Pattern.compile("[\\[\\]]");
 
+    /// The scheme, then an IPv6 address and its zone or else another host, then the port.
+    private static final Pattern TCP_URL =
+            Pattern.compile("(https?://)(?:\\[([0-9a-fA-F:.]++)(%[^]]*+)?]|([^:\\[/]*+)):(\\d++)");
+
+    private static final Pattern SOCKET_URL = Pattern.compile("(?i)(unixs?)(://[\\w./:+~-]+)");
+
     private PeerUrls() {}
 
     /// Returns the URLs validated, normalized and sorted.
     ///
     /// @throws BadClusterException naming the first invalid URL
     public static List<String> parse(List<String> texts) throws BadClusterException {
+        return parse(texts, false);
+    }
+
+    /// Like [#parse(List)], for a member's own flags. They may also have the path of a Unix socket, which suits a
+    /// member
+    /// without peers. Such a URL is never added to a running cluster, because earlier releases of etcd crash on it.
+    public static List<String> parseFlag(List<String> texts) throws BadClusterException {
+        return parse(texts, true);
+    }
+
+    private static List<String> parse(List<String> texts, boolean allowsPaths) throws BadClusterException {
         if (texts.isEmpty()) {
             throw new BadClusterException("no valid URLs given");
         }
         var urls = new ArrayList<String>(texts.size());
         for (var text : texts) {
-            urls.add(parse(text.strip()));
+            var socket = SOCKET_URL.matcher(text.strip());
+            urls.add(
+                    allowsPaths && socket.matches()
+                            ? socket.group(1).toLowerCase(Locale.ROOT) + socket.group(2)
+                            : parse(text.strip()));
         }
         urls.sort(null);
         return List.copyOf(urls);
@@ -107,5 +138,61 @@ public final class PeerUrls {
         authority = authority.substring(authority.lastIndexOf('@') + 1);
         var host = authority.substring(0, authority.lastIndexOf(':'));
         return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
+    }
+
+    /// Returns a text that is the same for all spellings of a URL's IP address and port. It looks up no name.
+    public static String canonical(String url) {
+        var parts = TCP_URL.matcher(url);
+        if (!parts.matches()) {
+            return url;
+        }
+        var host = parts.group(4);
+        if (host == null) {
+            try {
+                host = urlHost(InetAddress.ofLiteral(parts.group(2))) + Objects.requireNonNullElse(parts.group(3), "");
+            } catch (IllegalArgumentException _) {
+                return url;
+            }
+        }
+        return parts.group(1) + host + ":" + parts.group(5).replaceFirst("^0+", "");
+    }
+
+    /// Returns the [canonical][#canonical] forms.
+    public static Set<String> canonical(List<String> urls) {
+        return urls.stream().map(PeerUrls::canonical).collect(Collectors.toUnmodifiableSet());
+    }
+
+    /// Returns whether two lists have a URL in common, in any spelling.
+    public static boolean overlap(List<String> a, List<String> b) {
+        return !Collections.disjoint(canonical(a), canonical(b));
+    }
+
+    /// Returns whether a member advertises other URLs than the member list has. The [#DEFAULT] does not count.
+    public static boolean hasMoved(List<String> listed, List<String> advertised) {
+        return !advertised.isEmpty()
+                && !advertised.equals(DEFAULT)
+                && !canonical(listed).equals(canonical(advertised));
+    }
+
+    /// Returns whether etcd looks up the host of a normalized URL to compare it. It leaves out `localhost`.
+    public static boolean hasHostName(String url) {
+        var parts = TCP_URL.matcher(url);
+        var host = parts.matches() ? parts.group(4) : null;
+        return host != null && !host.equals("localhost") && !host.matches("[0-9.]*");
+    }
+
+    /// Returns a URL with the first address of each family in place of its host name. Go may prefer either.
+    public static List<String> withAddresses(String url, List<InetAddress> addresses) {
+        var byFamily = new LinkedHashMap<Class<?>, String>();
+        for (var address : addresses) {
+            byFamily.putIfAbsent(
+                    address.getClass(),
+                    url.substring(0, url.indexOf("//") + 2) + urlHost(address) + url.substring(url.lastIndexOf(':')));
+        }
+        return List.copyOf(byFamily.values());
+    }
+
+    private static String urlHost(InetAddress address) {
+        return address instanceof Inet6Address ? "[" + address.getHostAddress() + "]" : address.getHostAddress();
     }
 }

@@ -5,10 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import dev.cetera.raft.ConfChange;
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class BootstrapIdentityTest {
@@ -121,7 +122,7 @@ final class BootstrapIdentityTest {
     @Test
     void advertisedPeerUrlsMustMatchInitialCluster() throws BadClusterException {
         var cluster = InitialCluster.parse("default=http://localhost:2380");
-        var identityResolver = UnaryOperator.<String>identity();
+        var identityResolver = UrlResolver.NONE;
         cluster.checkAdvertised("default", List.of("http://localhost:2380"), identityResolver);
         assertThatThrownBy(
                         () -> cluster.checkAdvertised("default", List.of("http://127.0.0.1:33680"), identityResolver))
@@ -133,7 +134,47 @@ final class BootstrapIdentityTest {
                         "default", List.of("http://localhost:2380", "http://x:1"), identityResolver))
                 .hasMessage("--initial-advertise-peer-urls has http://x:1 but missing from"
                         + " --initial-cluster=default=http://localhost:2380,default=http://x:1");
-        UnaryOperator<String> resolver = url -> url.replace("name", "10.0.0.1");
+        UrlResolver resolver = url -> List.of(url.replace("name", "10.0.0.1"));
         InitialCluster.parse("a=http://name:1").checkAdvertised("a", List.of("http://10.0.0.1:1"), resolver);
+    }
+
+    @Test
+    void spellingsOfOneAddressAreEqualWithoutALookupAndKeepTheirIds() throws BadClusterException {
+        UrlResolver failing = url -> {
+            throw new AssertionError("looked up " + url);
+        };
+        var listed =
+                List.of("http://[FD00:0:0:0:0:0:0:1]:1", "http://[::ffff:10.0.0.1]:01", "http://[fe80::0:1%25a]:1");
+        var cluster = InitialCluster.parse("a=" + String.join(",a=", listed));
+        cluster.checkAdvertised(
+                "a", List.of("http://[fd00::1]:1", "http://10.0.0.1:1", "http://[fe80::1%25a]:1"), failing);
+
+        assertThat(cluster.bootstrap("t").members().getFirst().peerUrls()).containsExactlyInAnyOrderElementsOf(listed);
+        for (var other :
+                List.of("http://[fd00::2]:1", "http://[fd00::1]:10", "https://[fd00::1]:1", "http://[fe80::1%25b]:1")) {
+            assertThat(PeerUrls.overlap(listed, List.of(other))).as(other).isFalse();
+        }
+    }
+
+    @Test
+    void aNameEqualsItsFirstAddressOfEitherFamily() {
+        var addresses = Stream.of("10.0.0.1", "10.0.0.2", "fd00::1")
+                .map(InetAddress::ofLiteral)
+                .toList();
+        UrlResolver resolver = url -> PeerUrls.hasHostName(url) ? PeerUrls.withAddresses(url, addresses) : List.of(url);
+        var name = List.of("http://name:1");
+
+        assertThat(InitialCluster.difference(name, List.of("http://10.0.0.1:1"), resolver))
+                .isEmpty();
+        assertThat(InitialCluster.difference(name, List.of("http://[fd00::1]:1"), resolver))
+                .isEmpty();
+        assertThat(InitialCluster.difference(name, List.of("http://10.0.0.2:1"), resolver))
+                .isNotEmpty();
+    }
+
+    @Test
+    void onlyFlagsMayHaveTheUrlOfASocketPath() throws BadClusterException {
+        assertThat(InitialCluster.parse("a=UNIX:///run/a").urls("a")).containsExactly("unix:///run/a");
+        assertBadUrl("unix:///run/a", "URL address does not have the form \"host:port\": unix:///run/a");
     }
 }

@@ -1,8 +1,8 @@
 package dev.cetera.node.autopilot;
 
 import dev.cetera.cluster.Member;
+import dev.cetera.cluster.PeerUrls;
 import dev.cetera.logs.Log;
-import java.util.Collections;
 import java.util.List;
 
 /// A process that has asked to join. Immutable.
@@ -28,12 +28,12 @@ record Candidate(
 
     /// Returns whether it has the name or a peer URL of a member.
     boolean replaces(Member member) {
-        return (member.isStarted() && member.name().equals(name)) || !Collections.disjoint(member.peerUrls(), peerUrls);
+        return (member.isStarted() && member.name().equals(name)) || PeerUrls.overlap(member.peerUrls(), peerUrls);
     }
 
     /// Returns whether it has proved that a member no longer listens at one of that member's URLs.
     boolean occupiesUrlOf(Member member) {
-        return confirmed && member.peerUrls().contains(peerUrls.getFirst());
+        return confirmed && PeerUrls.overlap(member.peerUrls(), List.of(peerUrls.getFirst()));
     }
 
     @Override

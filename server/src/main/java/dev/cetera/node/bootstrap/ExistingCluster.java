@@ -4,6 +4,7 @@ import dev.cetera.cluster.BadClusterException;
 import dev.cetera.cluster.InitialCluster;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.UrlResolver;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.logs.Log;
 import dev.cetera.node.StartException;
@@ -18,7 +19,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -150,12 +150,12 @@ final class ExistingCluster {
         if (names.size() != existing.size()) {
             throw validationError(view, "member count is unequal");
         }
-        var resolved = new HashMap<String, String>();
-        UnaryOperator<String> resolve = url -> resolved.computeIfAbsent(url, environment.urlResolver());
+        var resolved = new HashMap<String, List<String>>();
+        UrlResolver resolve = url -> resolved.computeIfAbsent(url, environment.urlResolver()::resolve);
         var unmatched = new ArrayList<>(names);
         var nameById = new HashMap<Long, String>();
         // Match identical URLs first: they need no lookup, and several names may resolve to one address.
-        for (var normalizer : List.of(UnaryOperator.<String>identity(), resolve)) {
+        for (var normalizer : List.of(UrlResolver.NONE, resolve)) {
             for (var member : existing) {
                 if (!nameById.containsKey(member.id())) {
                     unmatched.stream()
@@ -189,7 +189,7 @@ final class ExistingCluster {
         return matched;
     }
 
-    private static String difference(Member member, List<String> urls, UnaryOperator<String> resolve) {
+    private static String difference(Member member, List<String> urls, UrlResolver resolve) {
         return InitialCluster.difference(sorted(member.peerUrls()), urls, resolve);
     }
 

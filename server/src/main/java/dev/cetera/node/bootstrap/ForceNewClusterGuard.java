@@ -3,6 +3,7 @@ package dev.cetera.node.bootstrap;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.PeerUrls;
 import dev.cetera.config.Clustering;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.OpenMode;
@@ -14,7 +15,6 @@ import dev.cetera.raft.RecoveredState;
 import dev.cetera.wal.Wal;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Collections;
 import java.util.List;
 
 /// Ignores a `--force-new-cluster` that was left in the flags after a recovery, where it would remove the members that
@@ -79,8 +79,8 @@ final class ForceNewClusterGuard {
     /// copy on other peer URLs may start, so that its writes can be saved.
     private void requireNotRemoved(Wal.Metadata metadata, List<Member> members) throws StartException {
         if (members.stream()
-                .noneMatch(member -> member.id() == metadata.nodeId()
-                        && !Collections.disjoint(member.peerUrls(), config.peerUrls()))) {
+                .noneMatch(member ->
+                        member.id() == metadata.nodeId() && PeerUrls.overlap(member.peerUrls(), config.peerUrls()))) {
             return;
         }
         var remote = new RemoteCluster(environment.peers());

@@ -4,13 +4,13 @@ import dev.cetera.cluster.BadClusterException;
 import dev.cetera.cluster.InitialCluster;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.PeerUrls;
 import dev.cetera.config.Clustering;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.logs.Log;
 import dev.cetera.node.StartException;
 import dev.cetera.node.bootstrap.ClusterHistory;
 import dev.cetera.node.spi.MemberConfig;
-import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -189,7 +189,7 @@ record ClusterIdentity(
 
     /// Returns whether a member has this one's URL and no name, as after `member add`.
     boolean isUnstartedAtOwnUrl(Member member) {
-        return !member.isStarted() && !Collections.disjoint(member.peerUrls(), peerUrls);
+        return !member.isStarted() && PeerUrls.overlap(member.peerUrls(), peerUrls);
     }
 
     /// Returns whether the cluster responds at a URL of an initial member.

@@ -4,6 +4,7 @@ import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.cluster.InitialCluster;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.PeerUrls;
 import dev.cetera.logs.Log;
 import dev.cetera.node.bootstrap.ClusterHistory;
 import dev.cetera.node.spi.PeerClient;
@@ -11,7 +12,6 @@ import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -207,7 +207,7 @@ record JoinPlanner(
     private boolean hasMoved(Member member) {
         return member.id() == self.getID()
                 && member.learner()
-                && Collections.disjoint(member.peerUrls(), identity.peerUrls());
+                && !PeerUrls.overlap(member.peerUrls(), identity.peerUrls());
     }
 
     /// Returns the cluster version or, while that is undecided, the lowest release of the members.
@@ -247,7 +247,7 @@ record JoinPlanner(
     /// Handles a cluster in which no responding member runs autopilot.
     private Decision startAmongEtcdMembers(PeerClient.ClusterView view, Version release) {
         for (var member : view.members()) {
-            if (!Collections.disjoint(member.peerUrls(), identity.peerUrls()) && isUnused(member.id(), view)) {
+            if (PeerUrls.overlap(member.peerUrls(), identity.peerUrls()) && isUnused(member.id(), view)) {
                 return new Start(member.id(), view, release);
             }
         }

@@ -4,13 +4,13 @@ import dev.cetera.api.ceterapb.KnownMember;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Membership;
+import dev.cetera.cluster.PeerUrls;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.StartException;
 import dev.cetera.node.bootstrap.ClusterHistory;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
-import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -81,6 +81,6 @@ public record SuccessorCheck(
                 && localMembership.member(member.id()) == null
                 && !localMembership.isRemoved(member.id())
                 && member.name().equals(config.name())
-                && !Collections.disjoint(member.peerUrls(), config.peerUrls());
+                && PeerUrls.overlap(member.peerUrls(), config.peerUrls());
     }
 }

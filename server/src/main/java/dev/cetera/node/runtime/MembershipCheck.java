@@ -3,12 +3,12 @@ package dev.cetera.node.runtime;
 import dev.cetera.cluster.BadClusterException;
 import dev.cetera.cluster.InitialCluster;
 import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.PeerUrls;
 import dev.cetera.node.StartException;
 import dev.cetera.node.engine.MemberState;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerClient.ClusterView;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -122,7 +122,7 @@ final class MembershipCheck {
                 : self + " belongs to cluster " + MemberId.text(state.clusterId()) + ", but its peers run cluster "
                         + MemberId.text(view.clusterId()) + " (cluster ID mismatch)";
         var listedMember = view.members().stream()
-                .filter(member -> !Collections.disjoint(member.peerUrls(), config.peerUrls()))
+                .filter(member -> PeerUrls.overlap(member.peerUrls(), config.peerUrls()))
                 .findFirst();
         var addStep =
                 "run 'member add " + config.name() + " --peer-urls=" + String.join(",", config.peerUrls()) + "', ";

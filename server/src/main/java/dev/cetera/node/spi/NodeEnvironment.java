@@ -2,6 +2,7 @@ package dev.cetera.node.spi;
 
 import dev.cetera.auth.Bcrypt;
 import dev.cetera.auth.PasswordHasher;
+import dev.cetera.cluster.UrlResolver;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.token.TokenProvider;
@@ -11,7 +12,6 @@ import dev.cetera.wal.WalOptions;
 import java.security.SecureRandom;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
 
 /// The dependencies that an [dev.cetera.node.engine.Engine] gets from its owner: all sources of nondeterminism and the
 /// lifecycle callbacks. Immutable; each `copyWith` method returns a copy.
@@ -29,7 +29,7 @@ public final class NodeEnvironment implements Cloneable {
     private NodeLimits nodeLimits = NodeLimits.DEFAULTS;
     private TokenProvider tokenProvider = TokenProvider.none();
     private PasswordHasher passwordHasher = new Bcrypt(Bcrypt.COST, new SecureRandom());
-    private UnaryOperator<String> urlResolver = url -> url;
+    private UrlResolver urlResolver = UrlResolver.NONE;
     private CatchUpProgress catchUp;
     private Executor readExecutor = Runnable::run;
     private int rebuildThreads = 1;
@@ -118,7 +118,7 @@ public final class NodeEnvironment implements Cloneable {
     /// Sets the function that replaces a URL's host name with its address. It returns the URL unchanged if the host
     /// is already an address or cannot be resolved. It may block, and only [dev.cetera.node.engine.Engine#open]
     /// calls it.
-    public NodeEnvironment withUrlResolver(UnaryOperator<String> resolver) {
+    public NodeEnvironment withUrlResolver(UrlResolver resolver) {
         return copyWith(copy -> copy.urlResolver = resolver);
     }
 
@@ -201,7 +201,7 @@ public final class NodeEnvironment implements Cloneable {
         return metrics;
     }
 
-    public UnaryOperator<String> urlResolver() {
+    public UrlResolver urlResolver() {
         return urlResolver;
     }
 

@@ -2,20 +2,16 @@ package dev.cetera.node.task;
 
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.PeerUrls;
 import dev.cetera.config.Clustering;
 import dev.cetera.logs.Log;
 import dev.cetera.node.spi.MemberConfig;
-import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Warns when a member's advertised peer URLs differ from those in the member list. The flag takes effect only at
 /// bootstrap, so after a move the other members, and any that join, still dial the old address. Stateless.
 final class PeerUrlCheck {
     private static final Log LOG = Log.of("etcdserver");
-
-    /// The flag's default, which causes no warning because an ordinary restart often omits the bootstrap flags.
-    private static final List<String> DEFAULT_URLS = List.of("http://localhost:2380");
 
     private PeerUrlCheck() {}
 
@@ -25,8 +21,8 @@ final class PeerUrlCheck {
     static void warnIfMoved(MemberConfig config, @Nullable Member listedMember) {
         boolean forceNewCluster = config.clustering().restart() == Clustering.Restart.ALONE;
         if (listedMember == null
-                || Set.copyOf(listedMember.peerUrls()).equals(Set.copyOf(config.peerUrls()))
-                || (!forceNewCluster && config.peerUrls().equals(DEFAULT_URLS))) {
+                || PeerUrls.canonical(listedMember.peerUrls()).equals(PeerUrls.canonical(config.peerUrls()))
+                || (!forceNewCluster && config.peerUrls().equals(PeerUrls.DEFAULT))) {
             return;
         }
         var advertised = String.join(",", config.peerUrls());

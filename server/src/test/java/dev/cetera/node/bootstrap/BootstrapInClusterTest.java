@@ -180,7 +180,7 @@ class BootstrapInClusterTest {
     void membersAreMatchedByAddressEvenIfTheirNamesSortDifferently() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var joiner = addJoiner(cluster, "a=http://zone:2380,b=http://b:2380,c=http://c:2380,d=http://d:2380");
-            joiner.resolve = url -> url.replace("zone", "a");
+            joiner.resolve = url -> List.of(url.replace("zone", "a"));
             joiner.start();
             cluster.awaitReady();
 

@@ -28,11 +28,11 @@ final class HostResolverTest {
 
     private final List<String> lookups = new ArrayList<>();
 
-    private InetAddress lookUp(String name) throws UnknownHostException {
+    private InetAddress[] lookUp(String name) throws UnknownHostException {
         lookups.add(name);
         return switch (name) {
-            case "http" -> InetAddress.ofLiteral("10.0.0.1");
-            case "six" -> InetAddress.ofLiteral("fd00::1");
+            case "http" -> new InetAddress[] {InetAddress.ofLiteral("10.0.0.1")};
+            case "six" -> new InetAddress[] {InetAddress.ofLiteral("fd00::1")};
             default -> throw new UnknownHostException(name);
         };
     }
@@ -40,9 +40,9 @@ final class HostResolverTest {
     @Test
     void hostNameIsResolvedOnceAndCached() {
         var resolver = new HostResolver(this::lookUp, TimeSource.system());
-        assertThat(resolver.apply("http://http:2380")).isEqualTo("http://10.0.0.1:2380");
-        assertThat(resolver.apply("http://http:2380")).isEqualTo("http://10.0.0.1:2380");
-        assertThat(resolver.apply("https://six:1")).isEqualTo("https://[fd00:0:0:0:0:0:0:1]:1");
+        assertThat(resolver.resolve("http://http:2380")).containsExactly("http://10.0.0.1:2380");
+        assertThat(resolver.resolve("http://http:2380")).containsExactly("http://10.0.0.1:2380");
+        assertThat(resolver.resolve("https://six:1")).containsExactly("https://[fd00:0:0:0:0:0:0:1]:1");
         assertThat(lookups).containsExactly("http", "six");
     }
 
@@ -50,7 +50,7 @@ final class HostResolverTest {
     void ipLiteralsAndLocalhostAreNotResolved() {
         var resolver = new HostResolver(this::lookUp, TimeSource.system());
         for (var url : List.of("http://127.0.0.1:1", "http://[::1]:1", "http://localhost:1", "unix://file:1")) {
-            assertThat(resolver.apply(url)).isEqualTo(url);
+            assertThat(resolver.resolve(url)).containsExactly(url);
         }
         assertThat(lookups).isEmpty();
     }
@@ -58,6 +58,6 @@ final class HostResolverTest {
     @Test
     void unresolvableHostIsUnchangedAfterTimeout() {
         var resolver = new HostResolver(this::lookUp, new FastClock());
-        assertThat(resolver.apply("http://nowhere:1")).isEqualTo("http://nowhere:1");
+        assertThat(resolver.resolve("http://nowhere:1")).containsExactly("http://nowhere:1");
     }
 }

@@ -8,6 +8,7 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.cluster.Membership;
+import dev.cetera.cluster.UrlResolver;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
@@ -63,7 +64,7 @@ public final class InMemoryCluster implements AutoCloseable {
         public final String peerUrl;
         public FakeDisk disk = new FakeDisk(1);
         public MemberConfig config;
-        public UnaryOperator<String> resolve = UnaryOperator.identity();
+        public UrlResolver resolve = UrlResolver.NONE;
 
         public @Nullable Engine engine;
 

@@ -12,12 +12,13 @@ import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.snapshot.Restore;
 import dev.cetera.ctl.snapshot.RestoreDirectories;
 import dev.cetera.disk.Disk;
+import dev.cetera.endpoint.Hosts;
 import dev.cetera.version.Feature;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 
 /// The member of a new cluster that `snapshot restore` and `backup restore` create, as their common flags describe it.
 /// Confined to the thread that runs the command.
@@ -80,19 +81,14 @@ record RestoreDestination(Session session, Path dataDirectory, Path walDirectory
                         "couldn't find local name " + quote(name) + " in the initial cluster configuration"));
     }
 
-    /// Replaces the host name of a peer URL with its address, if it has one. As in etcd, `localhost` stays.
-    private static String resolve(String url) {
-        var host = PeerUrls.host(url);
-        if (url.startsWith("unix") || host.isEmpty() || host.equals("localhost")) {
-            return url;
-        }
+    /// Unlike a member, it does not wait for an unknown name.
+    private static List<String> resolve(String url) {
         try {
-            var address = InetAddress.getByName(host).getHostAddress();
-            return url.substring(0, url.indexOf("//") + 2)
-                    + (address.contains(":") ? "[" + address + "]" : address)
-                    + url.substring(url.lastIndexOf(':'));
-        } catch (UnknownHostException e) {
-            return url;
+            return PeerUrls.hasHostName(url)
+                    ? PeerUrls.withAddresses(url, List.of(Hosts.addresses(PeerUrls.host(url))))
+                    : List.of(url);
+        } catch (UnknownHostException _) {
+            return List.of(url);
         }
     }
 
@@ -102,10 +98,9 @@ record RestoreDestination(Session session, Path dataDirectory, Path walDirectory
         try {
             var cluster = InitialCluster.parse(flags.text("initial-cluster"));
             cluster.check(name);
-            var advertised = PeerUrls.parse(
+            var advertised = PeerUrls.parseFlag(
                     Arrays.asList(flags.text("initial-advertise-peer-urls").split(",", -1)));
-            boolean isIdentical = cluster.urls(name).containsAll(advertised);
-            cluster.checkAdvertised(name, advertised, url -> isIdentical ? url : resolve(url));
+            cluster.checkAdvertised(name, advertised, RestoreDestination::resolve);
             return cluster.bootstrap(flags.text("initial-cluster-token") + tokenSuffix);
         } catch (BadClusterException e) {
             // The prefix applies only to member startup.
