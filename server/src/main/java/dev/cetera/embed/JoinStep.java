@@ -5,6 +5,7 @@ import dev.cetera.config.Clustering;
 import dev.cetera.config.Config;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.disk.IoErrors;
+import dev.cetera.endpoint.Hosts;
 import dev.cetera.http.HttpRouter;
 import dev.cetera.http.Response;
 import dev.cetera.listener.HttpListener;
@@ -12,6 +13,7 @@ import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.EventLoops;
+import dev.cetera.node.bootstrap.HostResolver;
 import dev.cetera.node.join.Damage;
 import dev.cetera.node.join.Joiner;
 import dev.cetera.node.spi.AutopilotAction;
@@ -66,7 +68,9 @@ final class JoinStep {
                 new SecureRandom(),
                 actions::add,
                 request -> JoinSignatures.sign(config, request),
-                bootstrapRefusal);
+                bootstrapRefusal,
+                // Its time for retries begins when it is created, and a member may wait for days.
+                url -> new HostResolver().resolve(url));
         var damageReason = "";
         while (true) {
             var joiner = Joiner.open(memberConfig, environment, damageReason);
@@ -144,7 +148,7 @@ final class JoinStep {
     private static boolean attempt(Joiner joiner, Config config, EventLoops eventLoops, ClientTls tls, int round)
             throws IOException {
         AddressResolver rotatingResolver = name -> {
-            var addresses = InetAddress.getAllByName(name);
+            var addresses = Hosts.addresses(name);
             Arrays.sort(addresses, Comparator.comparing(InetAddress::getHostAddress));
             Collections.rotate(Arrays.asList(addresses), round);
             return addresses;

@@ -3,9 +3,11 @@ package dev.cetera.node.join;
 import dev.cetera.api.ceterapb.JoinRequest;
 import dev.cetera.api.ceterapb.JoinResponse;
 import dev.cetera.api.ceterapb.MemberReport;
+import dev.cetera.cluster.BadClusterException;
 import dev.cetera.cluster.InitialCluster;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.UrlResolver;
 import dev.cetera.config.Clustering;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.disk.CorruptionException;
@@ -51,6 +53,7 @@ public final class Joiner {
     ///
     /// @param random draws the member ID; it must not repeat after a loss of the disk
     /// @param bootstrapRefusal why the member must not take part in a bootstrap, or empty
+    /// @param urlResolver used only before a bootstrap
     public record Environment(
             Disk disk,
             WalOptions walOptions,
@@ -58,7 +61,8 @@ public final class Joiner {
             RandomGenerator random,
             Consumer<AutopilotAction> onAction,
             Signer signer,
-            String bootstrapRefusal) {
+            String bootstrapRefusal,
+            UrlResolver urlResolver) {
         /// Creates the environment of a member that has no certificate, and may bootstrap.
         public Environment(
                 Disk disk,
@@ -66,7 +70,7 @@ public final class Joiner {
                 TimeSource time,
                 RandomGenerator random,
                 Consumer<AutopilotAction> onAction) {
-            this(disk, walOptions, time, random, onAction, request -> request, "");
+            this(disk, walOptions, time, random, onAction, request -> request, "", UrlResolver.NONE);
         }
     }
 
@@ -90,6 +94,7 @@ public final class Joiner {
     private volatile long id;
     private volatile ClusterIdentity identity;
     private volatile boolean joinRequested;
+    private volatile boolean advertisedUrlsChecked;
     private volatile String damage;
     private volatile AutopilotFile stored;
     private volatile String loggedStatus = "";
@@ -258,8 +263,10 @@ public final class Joiner {
                 }
             }
             case JoinPlanner.Bootstrap(var cluster) -> {
-                bootstrap(cluster);
-                return CompletableFuture.completedFuture(true);
+                if (checkAdvertisedUrls()) {
+                    bootstrap(cluster);
+                    return CompletableFuture.completedFuture(true);
+                }
             }
             case JoinPlanner.Start start -> {
                 if (start.id() == id || mayReplaceDirectory(contacts)) {
@@ -345,6 +352,24 @@ public final class Joiner {
             error.addSuppressed(e);
         }
         return error;
+    }
+
+    /// Checks that `--initial-cluster` lists this member's URLs, and not those of a host whose settings were
+    /// copied.
+    ///
+    /// @return false if the plan may be outdated, because lookups can take long
+    private boolean checkAdvertisedUrls() throws StartException {
+        var cluster = identity.initialCluster();
+        if (advertisedUrlsChecked || cluster.urls(config.name()).equals(config.peerUrls())) {
+            return true;
+        }
+        try {
+            cluster.checkAdvertised(config.name(), config.peerUrls(), environment.urlResolver());
+        } catch (BadClusterException e) {
+            throw new StartException(String.valueOf(e.getMessage()), e);
+        }
+        advertisedUrlsChecked = true;
+        return false;
     }
 
     private void bootstrap(InitialCluster.Resolved cluster) throws IOException {

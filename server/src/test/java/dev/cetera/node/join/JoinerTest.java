@@ -11,6 +11,7 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.cluster.Member;
+import dev.cetera.cluster.UrlResolver;
 import dev.cetera.config.Clustering;
 import dev.cetera.config.Retention;
 import dev.cetera.config.Settings;
@@ -21,6 +22,7 @@ import dev.cetera.node.ForwarderTerm;
 import dev.cetera.node.bootstrap.ClusterHistory;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.PeerClient;
+import dev.cetera.wal.Wal;
 import dev.cetera.wal.WalOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -40,26 +42,31 @@ class JoinerTest {
     private static final Member LEADER_MEMBER = new Member(1, List.of("http://a:1"), "a", List.of("http://a:2"), false);
     private static final long BACKEND_BYTES = 30 << 20;
 
-    private final MemberConfig config = new MemberConfig(
-            "b",
-            Path.of("/data"),
-            null,
-            List.of("http://b:2"),
-            List.of("http://b:1"),
-            "a=http://a:1,b=http://b:1",
-            "production",
-            100,
-            10,
-            true,
-            0,
-            5,
-            5,
-            0,
-            1_500_000,
-            Clustering.DEFAULTS,
-            Retention.ALL,
-            ShrinkPolicy.NEVER,
-            Settings.DEFAULTS);
+    private static MemberConfig config(String initialCluster) {
+        return new MemberConfig(
+                "b",
+                Path.of("/data"),
+                null,
+                List.of("http://b:2"),
+                List.of("http://b:1"),
+                initialCluster,
+                "production",
+                100,
+                10,
+                true,
+                0,
+                5,
+                5,
+                0,
+                1_500_000,
+                Clustering.DEFAULTS,
+                Retention.ALL,
+                ShrinkPolicy.NEVER,
+                Settings.DEFAULTS);
+    }
+
+    private MemberConfig config = config("a=http://a:1,b=http://b:1");
+    private UrlResolver resolver = UrlResolver.NONE;
     private final FakeDisk disk = new FakeDisk(1);
     private final Random random = new Random(1);
     private final FakeLeader leader = new FakeLeader();
@@ -138,7 +145,7 @@ class JoinerTest {
         };
         leader.requests.clear();
         var environment = new Joiner.Environment(
-                disk, new WalOptions(4096), time, random, _ -> {}, request -> request, bootstrapRefusal);
+                disk, new WalOptions(4096), time, random, _ -> {}, request -> request, bootstrapRefusal, resolver);
         return Objects.requireNonNull(Joiner.open(config, environment, damage));
     }
 
@@ -220,5 +227,26 @@ class JoinerTest {
 
         assertThat(secondsToJoin(open(""))).isZero();
         assertThat(leader.requests).extracting(JoinRequest::getID).containsExactly(0x2bL);
+    }
+
+    @Test
+    void copiedSettingsDoNotBootstrapButStillJoin() throws Exception {
+        config = config("b=http://other:1");
+        var alone = open("");
+        assertThatThrownBy(() -> secondsToJoin(alone))
+                .hasMessageContaining("--initial-cluster has b=http://other:1 but missing from");
+        assertThat(Wal.exists(disk, config.effectiveWalDir())).isFalse();
+
+        config = config("a=http://a:1,b=http://other:1");
+        assertThat(secondsToJoin(open(""))).isZero();
+    }
+
+    @Test
+    void anotherNameOfTheAdvertisedAddressBootstraps() throws Exception {
+        config = config("b=http://alias:1");
+        resolver = _ -> List.of("http://10.0.0.1:1");
+
+        assertThat(secondsToJoin(open(""))).isPositive();
+        assertThat(Wal.exists(disk, config.effectiveWalDir())).isTrue();
     }
 }
