@@ -1,5 +1,6 @@
 package dev.cetera.embed;
 
+import dev.cetera.cluster.PeerUrls;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.logs.Log;
 import dev.cetera.node.Node;
@@ -55,14 +56,24 @@ final class RecoveryWatcher implements AutoCloseable {
     synchronized void store(RecoveryFiles.Settings settings) {
         try {
             if (closed.getCount() > 0) {
-                files.writeSettings(settings);
+                files.writeSettings(settings.withPeerUrls(config.peerUrls()));
             }
         } catch (IOException e) {
             LOG.warning("cannot store the settings for a recovery (" + IoErrors.describe(e) + ")");
         }
     }
 
+    /// The other settings wait until the member is ready, which one that has moved may never be.
+    private synchronized void storePeerUrls() {
+        try {
+            store(files.readSettings());
+        } catch (IOException e) {
+            LOG.warning("cannot read the settings for a recovery (" + IoErrors.describe(e) + ")");
+        }
+    }
+
     private void run() {
+        storePeerUrls();
         try {
             while (!closed.await(POLL_NANOS, TimeUnit.NANOSECONDS)) {
                 try {
@@ -115,16 +126,17 @@ final class RecoveryWatcher implements AutoCloseable {
             return;
         }
         var refusal = plan.refusal();
+        var description = plan.describe(PeerUrls.hasMoved(plan.listedUrls(), config.peerUrls()));
         boolean accepted = request.execute() && refusal.isEmpty();
         if (accepted) {
             AcceptedRecovery.accept(DiskMember.disk(config), config.memberDir(), plan);
-            plan.describe().lines().filter(line -> !line.isEmpty()).forEach(line -> LOG.warning("recovery: " + line));
+            description.lines().filter(line -> !line.isEmpty()).forEach(line -> LOG.warning("recovery: " + line));
         } else if (request.execute()) {
             LOG.warning("refused the request for a recovery: " + refusal);
         }
         try {
             files.deleteRequest();
-            files.writeResponse(request, new RecoveryFiles.Response(plan.describe(), refusal, true));
+            files.writeResponse(request, new RecoveryFiles.Response(description, refusal, true));
         } finally {
             if (accepted) {
                 close();

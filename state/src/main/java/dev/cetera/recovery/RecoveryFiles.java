@@ -22,6 +22,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
@@ -59,9 +60,24 @@ public record RecoveryFiles(Path memberDir) {
     /// @param writesResult false for an earlier build, which writes no [#RESULT]
     public record Response(String plan, String refusal, boolean writesResult) {}
 
-    /// The absolute paths from a member's flags that a plan needs while it is stopped. Each may be empty.
-    public record Settings(String walDir, String clusterCa, String peerCertificate, String peerKey) {
+    /// What a plan needs of a member's flags while it is stopped. The paths are absolute. Each value may be empty.
+    ///
+    /// @param peerUrls those that it advertised at its last start
+    public record Settings(
+            String walDir, String clusterCa, String peerCertificate, String peerKey, List<String> peerUrls) {
         public static final Settings NONE = new Settings("", "", "", "");
+
+        public Settings {
+            peerUrls = List.copyOf(peerUrls);
+        }
+
+        public Settings(String walDir, String clusterCa, String peerCertificate, String peerKey) {
+            this(walDir, clusterCa, peerCertificate, peerKey, List.of());
+        }
+
+        public Settings withPeerUrls(List<String> urls) {
+            return new Settings(walDir, clusterCa, peerCertificate, peerKey, urls);
+        }
     }
 
     public void writeRequest(Request request) throws IOException {
@@ -151,11 +167,13 @@ public record RecoveryFiles(Path memberDir) {
 
     public Settings readSettings() throws IOException {
         var values = read(SETTINGS);
+        var peerUrls = values.getProperty("peerUrls", "");
         return new Settings(
                 values.getProperty("walDir", ""),
                 values.getProperty("clusterCa", ""),
                 values.getProperty("peerCertificate", ""),
-                values.getProperty("peerKey", ""));
+                values.getProperty("peerKey", ""),
+                peerUrls.isEmpty() ? List.of() : List.of(peerUrls.split(",", -1)));
     }
 
     /// Stores the settings if they have changed.
@@ -171,7 +189,9 @@ public record RecoveryFiles(Path memberDir) {
                             "peerCertificate",
                             settings.peerCertificate,
                             "peerKey",
-                            settings.peerKey));
+                            settings.peerKey,
+                            "peerUrls",
+                            String.join(",", settings.peerUrls)));
         }
     }
 

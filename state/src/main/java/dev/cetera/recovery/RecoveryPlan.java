@@ -93,6 +93,22 @@ public record RecoveryPlan(MemberReport self, List<Member> members, Map<Long, Pe
 
     /// Returns the state of each member and, unless the recovery is refused, its effects.
     public String describe() {
+        return describe(false);
+    }
+
+    /// Returns the survivor's peer URLs in the member list.
+    public List<String> listedUrls() {
+        return members.stream()
+                .filter(this::isSelf)
+                .flatMap(member -> member.peerUrls().stream())
+                .toList();
+    }
+
+    /// Like [#describe()].
+    ///
+    /// @param hasMoved whether the survivor has left one of its [listed URLs][#listedUrls]. If all members have
+    ///     moved, each of them gets a plan that makes it the only one
+    public String describe(boolean hasMoved) {
         var lines = new ArrayList<String>();
         members.forEach(
                 member -> lines.add(name(member) + (member.learner() ? ", a learner: " : ": ") + state(member)));
@@ -112,6 +128,12 @@ public record RecoveryPlan(MemberReport self, List<Member> members, Map<Long, Pe
                     "Members that do not respond must stay off while they have their data, or they may form a second cluster.");
             lines.add(
                     "Removed members return with empty directories: by themselves with --autopilot, otherwise after 'member add'.");
+            if (hasMoved && members.size() > 1) {
+                lines.add("");
+                lines.add("This member seems to have moved from its listed peer URL " + String.join(",", listedUrls())
+                        + ". The others may have moved too, and still have their data.");
+                lines.add("Only one host may run this plan. On several, it creates a separate cluster on each.");
+            }
         }
         return String.join("\n", lines);
     }

@@ -91,4 +91,15 @@ class RecoveryPlanTest {
         etcd.setEtcdWithoutLeader(true);
         assertThat(plan(5, running(2), 1, PeerState.of(etcd.build())).refusal()).isEmpty();
     }
+
+    @Test
+    void aMoveAddsAWarningAndKeepsTheVerdict() {
+        var plan = plan(5, running(2));
+        assertThat(plan.describe(false)).contains("becomes the only member").doesNotContain("Only one host");
+        assertThat(plan.describe(true))
+                .startsWith(plan.describe(false))
+                .contains("peer URL http://m1", "others may have moved too", "Only one host may run");
+        var refused = plan(3, running(2));
+        assertThat(refused.describe(true)).isEqualTo(refused.describe(false));
+    }
 }

@@ -3,9 +3,12 @@ package dev.cetera.ctl.doctor;
 import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.ca.Port;
 import dev.cetera.cluster.Member;
+import dev.cetera.cluster.PeerUrls;
 import dev.cetera.ctl.rpc.ClusterCaTls;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.endpoint.EndpointAddress;
+import dev.cetera.endpoint.Hosts;
 import dev.cetera.endpoint.Ipv6Zones;
 import dev.cetera.endpoint.TlsContexts;
 import dev.cetera.golang.GoStrconv;
@@ -15,6 +18,7 @@ import dev.cetera.recovery.RecoveryFiles;
 import dev.cetera.recovery.RecoveryPlan;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.NetworkInterface;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -64,6 +68,32 @@ public final class StoppedSurvivor {
                 .setClusterID(survivor.clusterId())
                 .setCommitIndex(survivor.log().commitIndex());
         return new RecoveryPlan(self.build(), members, peers, revisionBump);
+    }
+
+    /// Returns whether the member was last started with other peer URLs than its listed ones, or none of those
+    /// leads to this host. The second covers a member that has not started since its move, and a directory of etcd.
+    public static boolean hasMoved(RecoveryPlan plan, RecoveryFiles.Settings settings) {
+        return PeerUrls.hasMoved(plan.listedUrls(), settings.peerUrls())
+                || plan.listedUrls().stream().noneMatch(StoppedSurvivor::isOnThisHost);
+    }
+
+    private static boolean isOnThisHost(String url) {
+        try {
+            var endpoint = EndpointAddress.parse(url);
+            if (endpoint.isSocketFile()) {
+                return true;
+            }
+            for (var address : Hosts.addresses(endpoint.host())) {
+                if (address.isLoopbackAddress()
+                        || address.isAnyLocalAddress()
+                        || NetworkInterface.getByInetAddress(address) != null) {
+                    return true;
+                }
+            }
+            return false;
+        } catch (IOException | IllegalArgumentException _) {
+            return false;
+        }
     }
 
     /// Servers are not verified: nothing secret is sent, and a response can only prevent the recovery.

@@ -67,8 +67,9 @@ final class RecoverCommand {
     }
 
     private void recoverStopped(DataDirectory directory) throws CommandException, IOException, InterruptedException {
-        var plan = StoppedSurvivor.plan(directory, files.readSettings(), request.revisionBump());
-        print(plan.describe(), plan.refusal());
+        var settings = files.readSettings();
+        var plan = StoppedSurvivor.plan(directory, settings, request.revisionBump());
+        print(plan.describe(StoppedSurvivor.hasMoved(plan, settings)), plan.refusal());
         if (request.execute()) {
             files.writeRequest(request);
             session.println("\nStart this member with Cetera and its usual flags within "
