@@ -157,11 +157,7 @@ public final class Client implements AutoCloseable {
 
     /// Replaces the endpoints. An endpoint that remains in the list keeps its connection.
     public void endpoints(List<String> endpoints) {
-        var splitEndpoints = EndpointAddress.split(endpoints);
-        if (splitEndpoints.isEmpty()) {
-            throw new ClientException(ClientException.Reason.NO_ENDPOINTS);
-        }
-        transport.endpoints(splitEndpoints);
+        transport.endpoints(ClientConfig.splitEndpoints(endpoints));
     }
 
     /// Replaces the endpoints with the client URLs that the members advertise. Skips URLs that are not valid endpoints,

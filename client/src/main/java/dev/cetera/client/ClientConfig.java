@@ -109,9 +109,18 @@ public record ClientConfig(
     }
 
     public ClientConfig {
-        endpoints = EndpointAddress.split(endpoints);
-        if (endpoints.isEmpty()) {
-            throw new ClientException(ClientException.Reason.NO_ENDPOINTS);
+        endpoints = splitEndpoints(endpoints);
+    }
+
+    /// Returns at least one endpoint. A blank element is skipped beside others, and malformed without them.
+    static List<String> splitEndpoints(List<String> texts) {
+        var endpoints = EndpointAddress.split(texts);
+        if (!endpoints.isEmpty()) {
+            return endpoints;
         }
+        if (texts.stream().anyMatch(String::isBlank)) {
+            throw new IllegalArgumentException("endpoint \"\" is not host:port");
+        }
+        throw new ClientException(ClientException.Reason.NO_ENDPOINTS);
     }
 }

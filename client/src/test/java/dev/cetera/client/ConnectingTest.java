@@ -130,8 +130,9 @@ class ConnectingTest {
             assertThat(client.kv().within(TIMEOUT).get("a").header().memberId()).isEqualTo(3);
             assertThat(client.endpoints()).containsExactly(portOnly);
         }
-        assertThatThrownBy(() -> Client.builder().endpoints("", ",").connect())
+        assertThatThrownBy(() -> Client.builder().endpoints(",").connect())
                 .hasMessageContaining("no available endpoints");
+        assertThatThrownBy(() -> Client.builder().endpoints("").connect()).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
