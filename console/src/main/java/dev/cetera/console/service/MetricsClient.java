@@ -1,6 +1,8 @@
 package dev.cetera.console.service;
 
+import dev.cetera.endpoint.EndpointAddress;
 import dev.cetera.endpoint.Ipv6Zones;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
@@ -29,10 +31,7 @@ public final class MetricsClient implements AutoCloseable {
     CompletableFuture<MetricsSample> fetch(String endpoint, Duration timeout) {
         HttpRequest request;
         try {
-            var base = Ipv6Zones.toUri(endpoint.contains("://") ? endpoint : defaultScheme + endpoint);
-            request = HttpRequest.newBuilder(base.resolve("/metrics"))
-                    .timeout(timeout)
-                    .build();
+            request = HttpRequest.newBuilder(uri(endpoint)).timeout(timeout).build();
         } catch (IllegalArgumentException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -45,6 +44,18 @@ public final class MetricsClient implements AutoCloseable {
                             System.currentTimeMillis(), response.body().lines().iterator());
                 })
                 .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /// Returns the URI of an endpoint's metrics.
+    ///
+    /// @throws IllegalArgumentException if the endpoint is malformed or a Unix socket
+    URI uri(String endpoint) {
+        var address = EndpointAddress.parse(endpoint);
+        if (address.isSocketFile()) {
+            throw new IllegalArgumentException(endpoint + " is a socket file");
+        }
+        var scheme = address.secure() ? "https://" : address.cleartext() ? "http://" : defaultScheme;
+        return Ipv6Zones.toUri(scheme + address.urlAuthority() + "/metrics");
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.cetera.ctl.systemd;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.cetera.endpoint.EndpointAddress;
+import dev.cetera.endpoint.Hosts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -82,7 +83,7 @@ public record ListeningSockets(List<InetSocketAddress> ports, List<Path> files, 
             if (address.isSocketFile()) {
                 return includesFile(Path.of(address.host()));
             }
-            for (var host : InetAddress.getAllByName(address.host())) {
+            for (var host : Hosts.addresses(address.host())) {
                 if (includes(host.isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : host, address.port())) {
                     return true;
                 }

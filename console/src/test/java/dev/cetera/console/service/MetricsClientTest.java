@@ -1,0 +1,21 @@
+package dev.cetera.console.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class MetricsClientTest {
+    @ParameterizedTest
+    @CsvSource({
+        ":2379, http://127.0.0.1:2379/metrics",
+        "localhost, http://localhost:2379/metrics",
+        "HTTPS://localhost:1/, https://localhost:1/metrics",
+        "dns:///[::1]:1, http://[::1]:1/metrics"
+    })
+    void everySpellingOfAnEndpointHasMetrics(String endpoint, String uri) {
+        try (var client = new MetricsClient(null)) {
+            assertThat(client.uri(endpoint)).hasToString(uri);
+        }
+    }
+}
