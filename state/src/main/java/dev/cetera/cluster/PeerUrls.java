@@ -46,9 +46,9 @@ public final class PeerUrls {
         return parse(texts, false);
     }
 
-    /// Like [#parse(List)], for a member's own flags. They may also have the path of a Unix socket, which suits a
-    /// member
-    /// without peers. Such a URL is never added to a running cluster, because earlier releases of etcd crash on it.
+    /// Like [#parse(List)], for a member's own flags. They may also have the path of a Unix socket, which suits
+    /// a member without peers. Such a URL is never added to a running cluster, because earlier releases of etcd
+    /// reject it.
     public static List<String> parseFlag(List<String> texts) throws BadClusterException {
         return parse(texts, true);
     }
