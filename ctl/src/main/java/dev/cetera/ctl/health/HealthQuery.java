@@ -3,9 +3,11 @@ package dev.cetera.ctl.health;
 import com.google.gson.JsonPrimitive;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.ChangeReleaseRequest;
 import dev.cetera.api.ceterapb.ClusterStatusGrpc;
 import dev.cetera.api.ceterapb.ClusterStatusRequest;
 import dev.cetera.api.ceterapb.ClusterStatusResponse;
+import dev.cetera.api.ceterapb.ReleaseGrpc;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.Member;
 import dev.cetera.api.etcdserverpb.RangeRequest;
@@ -155,13 +157,25 @@ public final class HealthQuery {
     }
 
     private @Nullable Version clusterVersion(List<Endpoint> responding) throws InterruptedException {
-        return !responding.isEmpty()
-                        && client.http()
-                                        .get(responding.getFirst().url(), "/version")
-                                        .json()
-                                        .get("etcdcluster")
-                                instanceof JsonPrimitive text
-                ? Version.parse(text.getAsString())
-                : null;
+        if (responding.isEmpty()) {
+            return null;
+        }
+        var url = responding.getFirst().url();
+        if (client.http().get(url, "/version").json().get("etcdcluster") instanceof JsonPrimitive text) {
+            return Version.parse(text.getAsString());
+        }
+        // The endpoint serves no HTTP, as with --listen-client-http-urls.
+        var dryRun = ChangeReleaseRequest.newBuilder().setTarget("latest").setDryRun(true);
+        for (var endpoint : responding) {
+            try {
+                if (endpoint.serves()) {
+                    var plan = client.call(endpoint.url(), ReleaseGrpc.getChangeMethod(), dryRun.build());
+                    return Version.parse(plan.getClusterVersion() + ".0");
+                }
+            } catch (RpcException _) {
+                // It is an etcd member.
+            }
+        }
+        return null;
     }
 }
