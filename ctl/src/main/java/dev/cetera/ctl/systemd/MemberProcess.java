@@ -1,6 +1,7 @@
 package dev.cetera.ctl.systemd;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -9,7 +10,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -131,11 +134,30 @@ public record MemberProcess(
         }
     }
 
-    /// Returns whether it was started with a variable that is not empty.
-    public boolean hasVariable(String name) throws IOException {
-        var variables = Files.readString(proc(handle.pid()).resolve("environ"), ISO_8859_1);
-        return Stream.of(variables.split("\0", -1))
-                .anyMatch(variable -> variable.startsWith(name + "=") && variable.length() > name.length() + 1);
+    public List<String> arguments() throws IOException {
+        return readStrings("cmdline");
+    }
+
+    /// Returns the variables with which it was started, except the empty ones, which etcd ignores.
+    public Map<String, String> variables() throws IOException {
+        var variables = new HashMap<String, String>();
+        for (var variable : readStrings("environ")) {
+            int equals = variable.indexOf('=');
+            if (equals > 0 && equals < variable.length() - 1) {
+                variables.putIfAbsent(variable.substring(0, equals), variable.substring(equals + 1));
+            }
+        }
+        return variables;
+    }
+
+    private List<String> readStrings(String file) throws IOException {
+        var bytes = Files.readAllBytes(proc(handle.pid()).resolve(file));
+        return List.of(new String(bytes, UTF_8).split("\0", -1));
+    }
+
+    /// Returns the path under which the host finds a file of the process.
+    public Path resolve(Path file) {
+        return Path.of(proc(handle.pid()) + (file.isAbsolute() ? "/root" : "/cwd/") + file);
     }
 
     /// Returns `Cetera` or `etcd`.

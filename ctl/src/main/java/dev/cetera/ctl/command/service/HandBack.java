@@ -83,6 +83,10 @@ final class HandBack {
         move.printPlan(
                 "Plan: stop Cetera, check its data, and make " + move.unit() + " run etcd again.", etcd, files, health);
         requireCompatibleVersion(etcd, health);
+        if (health.version() == null) {
+            progress.line("The cluster version is unknown, so only that of the data is checked, after the stop.");
+        }
+        ForceNewClusterCheck.ofCetera(files, health);
         var voter = health.servingVoter().orElse(null);
         boolean runs = process != null && process.handle().isAlive();
         if (process != null && runs) {

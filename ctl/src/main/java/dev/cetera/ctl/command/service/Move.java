@@ -227,6 +227,7 @@ record Move(
                 health.revision() == 0 && unfinished != null && unfinished.memberId() == files.memberId()
                         ? unfinished.revision()
                         : health.revision(),
+                health.members().stream().map(Member::getID).toList(),
                 serving,
                 dependents());
     }

@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 ///
 /// @param program the path of etcd's program
 /// @param revision the lowest revision that the member may serve; 0 if it is unknown
+/// @param members the IDs of all members; empty if they are unknown
 /// @param servingMembers the IDs of the healthy voters, and of this member if it served
 /// @param dependents the units that stop with this one
 record MoveRecord(
@@ -24,9 +25,10 @@ record MoveRecord(
         long memberId,
         long clusterId,
         long revision,
+        List<Long> members,
         List<Long> servingMembers,
         List<String> dependents) {
-    private static final String FILE_NAME = "cetera-move.json";
+    static final String FILE_NAME = "cetera-move.json";
 
     static Optional<MoveRecord> read(DropInDirectory directory) throws IOException {
         if (!directory.has(FILE_NAME)) {
@@ -39,6 +41,7 @@ record MoveRecord(
                                     record.program,
                                     record.dataDir,
                                     record.walDir,
+                                    record.members,
                                     record.servingMembers,
                                     record.dependents)
                             .allMatch(field -> field != null)) {

@@ -68,6 +68,7 @@ record TakeOver(Move move, Session session, Progress progress) {
         move.requireRootRole(voter);
         printPlan(process, etcd, files, health);
         requireConfirmedCommands();
+        ForceNewClusterCheck.ofEtcd(process, health);
         requireNoObjection(etcd);
         if (!session.flags().isTrue("yes")) {
             requireHealthy(health, files);
@@ -86,11 +87,11 @@ record TakeOver(Move move, Session session, Progress progress) {
                     + etcd.release().shortText() + ", so the cluster version becomes " + Releases.DEFAULT.shortText()
                     + ".");
         }
-        if (process.hasVariable("ETCD_AUTO_UPGRADE_RELEASE")) {
+        if (process.variables().containsKey("ETCD_AUTO_UPGRADE_RELEASE")) {
             progress.line("The unit sets ETCD_AUTO_UPGRADE_RELEASE. If the cluster version rises, the way back needs"
                     + " a downgrade.");
         }
-        if (process.hasVariable("ETCD_INITIAL_CLUSTER_RELEASE")) {
+        if (process.variables().containsKey("ETCD_INITIAL_CLUSTER_RELEASE")) {
             progress.line("The unit sets ETCD_INITIAL_CLUSTER_RELEASE, so without its data it creates an empty cluster."
                     + " Remove that variable.");
         }
@@ -286,6 +287,6 @@ record TakeOver(Move move, Session session, Progress progress) {
             return Move.failure("the member is down: Cetera has exited, and so has etcd. The drop-in is disabled");
         }
         var _ = change.end(outcome);
-        return Move.failure("Cetera has exited before it served, so the member was handed back to etcd");
+        return Move.failure("Cetera's start has failed, so the member was handed back to etcd");
     }
 }
