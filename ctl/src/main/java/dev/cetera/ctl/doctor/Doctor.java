@@ -7,7 +7,9 @@ import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.rpc.Target;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.disk.Disk;
 import dev.cetera.version.Version;
+import dev.cetera.wal.Wal;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -104,5 +106,22 @@ public final class Doctor {
     /// Returns the name under which findings report the member of a stopped directory. It reads all its files.
     public static String memberName(DataDirectory directory) throws IOException {
         return StoppedMember.read(directory, null).name();
+    }
+
+    /// Returns whether a stopped directory is known to have never had a key or a user.
+    public static boolean holdsNoKeys(DataDirectory directory) {
+        try {
+            var backend = BackendContents.read(directory.backend(), directory.index());
+            if (backend.revision() > 1 || backend.authRevision() > 1) {
+                return false;
+            }
+            if (!Wal.exists(Disk.real(), directory.wal())) {
+                return true;
+            }
+            var member = StoppedMember.read(directory, null);
+            return !member.hasV2Keys() && !member.hasV2Auth();
+        } catch (IOException _) {
+            return false;
+        }
     }
 }

@@ -21,6 +21,11 @@ record Journal(List<String> lines) {
     private static final Pattern FATAL = Pattern.compile(" C \\| |\"level\":\"(fatal|panic)\"|^panic: "
             + "|flag provided but not defined|(error verifying|failed to verify) flags|" + Product.BOOTSTRAP_REFUSAL);
 
+    private static final Pattern JVM_ERROR =
+            Pattern.compile("^Error(: Could not create the Java Virtual Machine| occurred during initialization)");
+
+    private static final int REPEATED_EXITS = 3;
+
     static Journal since(Instant start, Unit unit) throws InterruptedException {
         return new Journal(unit.journal(start, MAX_LINES_OF_START));
     }
@@ -45,9 +50,17 @@ record Journal(List<String> lines) {
         return reason.subList(Math.max(0, reason.size() - MAX_REASON_LINES), reason.size());
     }
 
-    /// The JVM gives its reason in the line before or after one that begins with `Error`.
+    /// The JVM gives its reason in the line before or after its error.
     private boolean isNearJvmError(int index) {
         return lines.subList(Math.max(0, index - 1), Math.min(lines.size(), index + 2)).stream()
-                .anyMatch(line -> line.startsWith("Error"));
+                .anyMatch(JVM_ERROR.asPredicate());
+    }
+
+    /// Returns whether the program keeps failing, which a wrapper script that restarts it hides from systemd.
+    boolean showsRepeatedExits() {
+        return lines.stream()
+                        .filter(FATAL.asPredicate().or(JVM_ERROR.asPredicate()))
+                        .count()
+                >= REPEATED_EXITS;
     }
 }

@@ -1,5 +1,6 @@
 package dev.cetera.ctl.command.service;
 
+import dev.cetera.ctl.doctor.DataDirectory;
 import dev.cetera.ctl.doctor.Doctor;
 import dev.cetera.ctl.doctor.Finding;
 import dev.cetera.ctl.doctor.FindingsPrinter;
@@ -28,6 +29,7 @@ final class Switch {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration JOURNAL_INTERVAL = Duration.ofSeconds(5);
 
     /// The two programs of a unit.
     enum Program {
@@ -62,6 +64,7 @@ final class Switch {
     /// Follows that start.
     private @Nullable StartMonitor startMonitor;
 
+    private long lastJournalCheck;
     private String lastProblem = "";
 
     Switch(Move move, MoveRecord record) {
@@ -79,6 +82,7 @@ final class Switch {
     /// Restarts the unit, and ends the process that runs now within the lease.
     void restart(@Nullable MemberProcess process, MoveLease lease) throws CommandException, InterruptedException {
         started = Instant.now();
+        lastJournalCheck = System.nanoTime();
         startMonitor = new Stopper(unit, progress).restart(process, lease);
     }
 
@@ -137,6 +141,9 @@ final class Switch {
             if (process != null && process.isCetera() != (program == Program.CETERA)) {
                 return Outcome.OTHER_PROGRAM;
             }
+            if (process == null && keepsExiting()) {
+                return Outcome.EXITED;
+            }
             if (process == null || process.walDirectory() == null) {
                 progress.waiting(process == null ? unit + " is starting" : program.text + " is reading its files");
                 Thread.sleep(program == Program.ETCD ? ETCD_POLL_INTERVAL : POLL_INTERVAL);
@@ -145,7 +152,13 @@ final class Switch {
             }
             var health = check();
             if (health != null && serves(health, process)) {
-                return Outcome.SERVES;
+                if (!monitor.state().isStarting()) {
+                    return Outcome.SERVES;
+                }
+                // An ExecStartPost= may still fail.
+                progress.waiting(program.text + " serves, and " + unit + " is still starting");
+                Thread.sleep(POLL_INTERVAL);
+                continue;
             }
             boolean mayServe = record.servingMembers().contains(record.memberId())
                     || (monitor.state().isStarting()
@@ -157,6 +170,15 @@ final class Switch {
             progress.waiting(program.text + " does not serve yet: " + lastProblem);
             Thread.sleep(POLL_INTERVAL);
         }
+    }
+
+    private boolean keepsExiting() throws InterruptedException {
+        var since = started;
+        if (since == null || System.nanoTime() - lastJournalCheck < JOURNAL_INTERVAL.toNanos()) {
+            return false;
+        }
+        lastJournalCheck = System.nanoTime();
+        return Journal.since(since, unit).showsRepeatedExits();
     }
 
     /// Returns null if the login is rejected, which must not end a move that has begun.
@@ -173,11 +195,12 @@ final class Switch {
             throws CommandException, IOException, InterruptedException {
         var member = health.endpointOf(record.memberId()).filter(endpoint -> endpoint.serves());
         if (member.isPresent() && member.get().revision() >= record.revision()) {
+            requireRecordedMembers(health);
             return true;
         }
         if (member.isEmpty()) {
             lastProblem = health.whyNotServing(record.memberId()).orElseThrow();
-            requireRecordedMember(health, process);
+            requireRecordedId(health, process);
             return false;
         }
         lastProblem = "its revision is " + member.get().revision() + ", below " + record.revision();
@@ -188,7 +211,21 @@ final class Switch {
         return false;
     }
 
-    private void requireRecordedMember(ClusterHealth health, MemberProcess process)
+    /// The unit may have gained `--force-new-cluster` since its last start.
+    private void requireRecordedMembers(ClusterHealth health)
+            throws CommandException, IOException, InterruptedException {
+        var missing = record.members().stream()
+                .filter(id -> health.members().stream().noneMatch(member -> member.getID() == id))
+                .map(Long::toHexString)
+                .toList();
+        if (!health.members().isEmpty() && !missing.isEmpty()) {
+            var _ = end(Outcome.RUNS);
+            throw Move.failure("the member serves, but its cluster has lost the members " + String.join(", ", missing)
+                    + ". Unless they were removed on purpose, look for --force-new-cluster in the unit's settings");
+        }
+    }
+
+    private void requireRecordedId(ClusterHealth health, MemberProcess process)
             throws CommandException, IOException, InterruptedException {
         for (var endpoint : health.endpoints()) {
             boolean isOther = endpoint.memberId() != record.memberId() || endpoint.isOutside(record.clusterId());
@@ -220,12 +257,13 @@ final class Switch {
         }
         var _ = process.handle().destroyForcibly();
         var failure = wrongData(process, "it has opened the backend in " + snap.path() + describeWal(process));
-        if (isNew) {
+        var member = snap.path().resolve("..").normalize();
+        // Some file systems give the time of modification instead, so only the contents are proof.
+        if (isNew && Doctor.holdsNoKeys(DataDirectory.of(member.resolve("..").normalize()))) {
             // Cetera would take the empty member for the unit's data.
-            var member = snap.path().resolve("..").normalize();
             var aside = member.resolveSibling("member.empty-" + since.getEpochSecond());
             Files.move(member, aside);
-            progress.line("The empty member that " + process.name() + " has created is now " + aside + ".");
+            progress.line(member + " is new and holds no keys, so it was renamed to " + aside + ".");
         }
         throw failure;
     }
@@ -235,19 +273,22 @@ final class Switch {
         return wal == null ? "" : ", and the WAL in " + wal.path();
     }
 
-    /// Stops a member that this command has started. One that was running may have been restored since the record.
+    /// Stops a member that this command has started on other directories. In the recorded ones, and in those of a
+    /// member that was running, the operator may have restored a backup since the record.
     private CommandException wrongData(MemberProcess process, String evidence)
             throws CommandException, IOException, InterruptedException {
-        var finding = process.name() + " does not have the data of member " + Long.toHexString(record.memberId())
-                + " in " + record.dataDir() + ": " + evidence;
-        if (started == null) {
-            MoveRecord.delete(DropInDirectory.of(unit));
-            return Move.failure(finding + ". Unless that is intended, stop " + unit + " and correct its settings");
+        var finding = process.name() + " does not have the data that member " + Long.toHexString(record.memberId())
+                + " had in " + record.dataDir() + ": " + evidence;
+        if (started == null || MemberFiles.isOpenIn(process, record.directory())) {
+            var _ = end(Outcome.RUNS);
+            return Move.failure(finding + ". It keeps running. Unless you have restored a backup, stop " + unit
+                    + " and correct its settings");
         }
         stop(process, MoveLease.notGranted());
         move.dropIn().install(record.programPath());
         return Move.failure(finding + ". " + unit + " is stopped, and has the drop-in. Correct its directories or"
-                + " mounts, and repeat the command");
+                + " mounts, and repeat the command. If you have moved the data on purpose, delete "
+                + DropInDirectory.of(unit).path().resolve(MoveRecord.FILE_NAME) + " and start the unit");
     }
 
     /// Prints why the last start has failed.

@@ -255,6 +255,26 @@ class ClusterMoveInteropTest {
     }
 
     @Test
+    void aLeftoverForceNewClusterRemovesNoMemberUnnoticed() throws Exception {
+        startThreeVoters("/usr/bin/etcd", "127.0.0.%i");
+        var first = member(1);
+        sandbox.run("echo ETCD_FORCE_NEW_CLUSTER=true >>/etc/etcd.env");
+        assertThat(first.run("take-over --yes").failed())
+                .as("a setting that the process does not have yet")
+                .contains("has lost the members", "--force-new-cluster");
+        first.endLease();
+        first.handBack();
+
+        var _ = etcdctl("member add s4 --learner --peer-urls http://127.0.0.4:2380");
+        first.assertRefuses("take-over --yes", "etcd runs with --force-new-cluster");
+
+        first.service().restart();
+        first.takeOver();
+        var _ = etcdctl("member add s4 --learner --peer-urls http://127.0.0.4:2380");
+        first.assertRefuses("hand-back --yes", "last started with --force-new-cluster");
+    }
+
+    @Test
     void aLearnerMovesAndGoesBack() throws Exception {
         startThreeVoters("/usr/bin/etcd", "127.0.0.%i");
         var addLearner = "etcdctl member add s4 --learner --peer-urls http://127.0.0.4:2380";

@@ -17,6 +17,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("release")
 class HandBackInteropTest {
     private static final String DROP_IN = "/etc/systemd/system/etcd.service.d/use-cetera.conf";
+    private static final String UNIT_FILE = "/etc/systemd/system/etcd.service";
+    private static final String DEFAULT_MEMBER_ID = Long.toUnsignedString(0x8e9e05c52164694dL);
 
     @RegisterExtension
     final TestScope scope = new TestScope();
@@ -76,16 +78,59 @@ class HandBackInteropTest {
     void ceteraRunsAgainIfTheDoctorObjects() throws Exception {
         unit.startEtcd(Shape.SIMPLE);
         unit.takeOver();
-        // Without its HTTP endpoints, the cluster version shows only in the directory.
-        sandbox.run(
-                "sed -i '/^ExecStart=/s|$| --listen-client-http-urls http://127.0.0.1:2381|' $1",
-                "/etc/systemd/system/etcd.service");
-        service.restart();
-        sandbox.run("ceteractl --dial-timeout 60s --command-timeout 60s get key1; ceteractl cluster upgrade 3.5");
+        var alarm = "curl -fsS 127.0.0.1:2379/v3/maintenance/alarm -d \"$1\"";
+        var request = "{\"action\":\"%s\",\"memberID\":\"%s\",\"alarm\":\"CORRUPT\"}";
+        sandbox.run(alarm, request.formatted("ACTIVATE", DEFAULT_MEMBER_ID));
 
-        assertThat(unit.run("hand-back --yes").failed()).contains("newer-version", "Cetera runs again");
-
+        assertThat(unit.run("hand-back --yes").failed()).contains("alarm-corrupt", "Cetera runs again");
         assertThat(unit.program()).isEqualTo(CETERA);
+
+        sandbox.run(alarm, request.formatted("DEACTIVATE", DEFAULT_MEMBER_ID));
+        sandbox.run(alarm, request.formatted("ACTIVATE", "1"));
+        assertThat(unit.handBack()).as("with the alarm of another member").contains("without the lease");
+    }
+
+    @Test
+    void theClusterVersionIsCheckedFirstAlsoAtAPortWithoutHttp() throws Exception {
+        unit.startEtcd(Shape.FLAGS);
+        unit.takeOver();
+        sandbox.run("sed -i '/^ExecStart=/s|$| --listen-client-http-urls http://127.0.0.1:2381|' $1", UNIT_FILE);
+        service.restart();
+        sandbox.run("ceteractl cluster upgrade 3.5");
+
+        unit.assertRefuses("hand-back --yes", "cluster version 3.5 is above");
+    }
+
+    /// ramfs records no time of creation.
+    @Test
+    void theUnitsOwnDirectoryStaysIfTheOperatorNamesACopy() throws Exception {
+        sandbox.run("mount -t ramfs ramfs /var/lib/etcd");
+        unit.startEtcd(Shape.FLAGS);
+        unit.takeOver();
+        service.stop();
+        sandbox.run("cp -a $1 /srv/copy", DATA_DIR);
+
+        assertThat(unit.run("hand-back --yes --data-dir /srv/copy").failed())
+                .contains("etcd does not have the data")
+                .doesNotContain("renamed");
+
+        unit.handBack("--data-dir", DATA_DIR);
+        assertThat(unit.values()).isEqualTo("etcd");
+    }
+
+    @Test
+    void aBackupThatIsRestoredAfterAFailedMoveKeepsServing() throws Exception {
+        unit.startEtcd(Shape.VARIABLES);
+        sandbox.run("etcdctl snapshot save /srv/backup.db; etcdctl put key2 lost");
+        sandbox.run("echo ETCD_DATA_DIR=/srv/new >/etc/etcd.env");
+        var _ = unit.run("take-over --yes").failed();
+        service.stop();
+        sandbox.run("echo ETCD_DATA_DIR=$1 >/etc/etcd.env; rm -r $1", DATA_DIR);
+        sandbox.run("etcdctl snapshot restore /srv/backup.db --data-dir $1", DATA_DIR);
+
+        assertThat(unit.run("take-over --yes").failed()).contains("its revision is 2, below 3", "It keeps running");
+
+        unit.handBack();
         assertThat(unit.values()).isEqualTo("etcd");
     }
 

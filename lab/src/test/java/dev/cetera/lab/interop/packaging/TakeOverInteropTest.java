@@ -148,6 +148,24 @@ class TakeOverInteropTest {
         sandbox.run(DEPENDENTS_RUN);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"""
+                Environment=CETERA_JAVA_OPTS=-XX:+NoSuchOption
+                ExecStart=/bin/sh -c 'while :; do /usr/bin/etcd --data-dir /srv/data; sleep 1; done'""", """
+                Type=notify
+                ExecStart=/usr/bin/etcd --data-dir /srv/data
+                ExecStartPost=/bin/sh -c 'sleep 3; ! etcd --version | grep Cetera'"""})
+    void aStartThatFailsInAWrapperOrAfterTheMemberServesIsHandedBack(String settings) throws Exception {
+        unit.write(settings);
+        service.restart();
+        sandbox.run("etcdctl --dial-timeout 60s --command-timeout 60s put key etcd");
+
+        assertThat(unit.run("take-over --yes").failed()).contains("handed back to etcd");
+
+        assertThat(unit.program()).isEqualTo(ETCD);
+        assertThat(unit.values()).isEqualTo("etcd");
+    }
+
     @Test
     void theDropInIsRemovedIfEtcdStartsInstead() throws Exception {
         unit.startEtcd(Shape.SCRIPT);
