@@ -247,14 +247,14 @@ final class HandBack {
         }
         var dependentsFailure = change.end(outcome);
         if (outcome == Outcome.SERVES) {
-            var health = change.awaitCluster(cluster -> newProblems(cluster, record));
+            var health = change.verifier().awaitCluster(cluster -> newProblems(cluster, record));
             progress.line(move.unit() + " runs etcd. Member " + health.describe(record.memberId())
                     + " serves revision " + health.revision()
                     + (health.voterProblems().isEmpty() ? ", and all voters are healthy." : "."));
             health.voterProblems().forEach(problem -> unverified.add("that all voters are healthy: " + problem));
         } else {
             progress.line(move.unit() + " runs etcd on " + record.dataDir() + ".");
-            unverified.add("that the member serves: " + change.lastProblem());
+            unverified.add("that the member serves: " + change.verifier().lastProblem());
         }
         unverified.forEach(claim -> progress.line("Not verified: " + claim + "."));
         if (!dependentsFailure.isEmpty()) {

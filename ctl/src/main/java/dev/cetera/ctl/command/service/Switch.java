@@ -4,7 +4,6 @@ import dev.cetera.ctl.doctor.DataDirectory;
 import dev.cetera.ctl.doctor.Doctor;
 import dev.cetera.ctl.doctor.Finding;
 import dev.cetera.ctl.doctor.FindingsPrinter;
-import dev.cetera.ctl.health.ClusterHealth;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.systemd.DropInDirectory;
 import dev.cetera.ctl.systemd.MemberProcess;
@@ -12,25 +11,12 @@ import dev.cetera.ctl.systemd.Unit;
 import dev.cetera.disk.IoErrors;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The steps that change the program of a unit, in either direction. Confined to the command's thread.
 final class Switch {
-    /// How long a member that did not serve before the move is given to serve after it.
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-
-    /// etcd on a wrong directory must be found before it elects itself.
-    private static final Duration ETCD_POLL_INTERVAL = Duration.ofMillis(20);
-
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
-    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
-    private static final Duration JOURNAL_INTERVAL = Duration.ofSeconds(5);
-
     /// The two programs of a unit.
     enum Program {
         ETCD("etcd"),
@@ -64,14 +50,14 @@ final class Switch {
     /// Follows that start.
     private @Nullable StartMonitor startMonitor;
 
-    private long lastJournalCheck;
-    private String lastProblem = "";
+    private final Verifier verifier;
 
     Switch(Move move, MoveRecord record) {
         this.move = move;
         this.record = record;
         this.unit = move.unit();
         this.progress = move.progress();
+        this.verifier = new Verifier(move, record);
     }
 
     /// Stores the record, which precedes every other change.
@@ -82,7 +68,6 @@ final class Switch {
     /// Restarts the unit, and ends the process that runs now within the lease.
     void restart(@Nullable MemberProcess process, MoveLease lease) throws CommandException, InterruptedException {
         started = Instant.now();
-        lastJournalCheck = System.nanoTime();
         startMonitor = new Stopper(unit, progress).restart(process, lease);
     }
 
@@ -125,152 +110,37 @@ final class Switch {
 
     /// Follows the start that is in progress. It never interrupts a slow one.
     ///
-    /// @throws CommandException if the member has other data than the recorded
+    /// @throws CommandException if the member has other data than the recorded, or its cluster has lost members
     Outcome await(Program program) throws CommandException, IOException, InterruptedException {
-        var monitor = startMonitor != null ? startMonitor : new StartMonitor(unit);
-        long opened = System.nanoTime();
-        while (true) {
-            boolean isRunning = monitor.poll();
-            var process = monitor.process().orElse(null);
-            if (process != null) {
-                requireRecordedDirectories(process);
-            }
-            if (!isRunning) {
-                return Outcome.EXITED;
-            }
-            if (process != null && process.isCetera() != (program == Program.CETERA)) {
-                return Outcome.OTHER_PROGRAM;
-            }
-            if (process == null && keepsExiting()) {
-                return Outcome.EXITED;
-            }
-            if (process == null || process.walDirectory() == null) {
-                progress.waiting(process == null ? unit + " is starting" : program.text + " is reading its files");
-                Thread.sleep(program == Program.ETCD ? ETCD_POLL_INTERVAL : POLL_INTERVAL);
-                opened = System.nanoTime();
-                continue;
-            }
-            var health = check();
-            if (health != null && serves(health, process)) {
-                if (!monitor.state().isStarting()) {
-                    return Outcome.SERVES;
-                }
-                // An ExecStartPost= may still fail.
-                progress.waiting(program.text + " serves, and " + unit + " is still starting");
-                Thread.sleep(POLL_INTERVAL);
-                continue;
-            }
-            boolean mayServe = record.servingMembers().contains(record.memberId())
-                    || (monitor.state().isStarting()
-                            && health != null
-                            && health.servingVoter().isPresent());
-            if (!mayServe && System.nanoTime() - opened > PATIENCE.toNanos()) {
-                return monitor.poll() ? Outcome.RUNS : Outcome.EXITED;
-            }
-            progress.waiting(program.text + " does not serve yet: " + lastProblem);
-            Thread.sleep(POLL_INTERVAL);
-        }
-    }
-
-    private boolean keepsExiting() throws InterruptedException {
-        var since = started;
-        if (since == null || System.nanoTime() - lastJournalCheck < JOURNAL_INTERVAL.toNanos()) {
-            return false;
-        }
-        lastJournalCheck = System.nanoTime();
-        return Journal.since(since, unit).showsRepeatedExits();
-    }
-
-    /// Returns null if the login is rejected, which must not end a move that has begun.
-    private @Nullable ClusterHealth check() throws IOException, InterruptedException {
         try {
-            return move.check(record.clusterId());
-        } catch (CommandException e) {
-            lastProblem = String.valueOf(e.getMessage());
-            return null;
-        }
-    }
-
-    private boolean serves(ClusterHealth health, MemberProcess process)
-            throws CommandException, IOException, InterruptedException {
-        var member = health.endpointOf(record.memberId()).filter(endpoint -> endpoint.serves());
-        if (member.isPresent() && member.get().revision() >= record.revision()) {
-            requireRecordedMembers(health);
-            return true;
-        }
-        if (member.isEmpty()) {
-            lastProblem = health.whyNotServing(record.memberId()).orElseThrow();
-            requireRecordedId(health, process);
-            return false;
-        }
-        lastProblem = "its revision is " + member.get().revision() + ", below " + record.revision();
-        // Only a learner, which serves no linearizable read, may be catching up.
-        if (health.voters().stream().anyMatch(voter -> voter.getID() == record.memberId())) {
-            throw wrongData(process, lastProblem);
-        }
-        return false;
-    }
-
-    /// The unit may have gained `--force-new-cluster` since its last start.
-    private void requireRecordedMembers(ClusterHealth health)
-            throws CommandException, IOException, InterruptedException {
-        var missing = record.members().stream()
-                .filter(id -> health.members().stream().noneMatch(member -> member.getID() == id))
-                .map(Long::toHexString)
-                .toList();
-        if (!health.members().isEmpty() && !missing.isEmpty()) {
+            return verifier.awaitMember(program, startMonitor != null ? startMonitor : new StartMonitor(unit), started);
+        } catch (Verifier.LostMembersException e) {
             var _ = end(Outcome.RUNS);
-            throw Move.failure("the member serves, but its cluster has lost the members " + String.join(", ", missing)
-                    + ". Unless they were removed on purpose, look for --force-new-cluster in the unit's settings");
+            throw Move.failure(String.valueOf(e.getMessage()));
+        } catch (Verifier.WrongDataException e) {
+            var failure = wrongData(e.process, String.valueOf(e.getMessage()));
+            setAsideIfEmpty(e.process);
+            throw failure;
         }
     }
 
-    private void requireRecordedId(ClusterHealth health, MemberProcess process)
-            throws CommandException, IOException, InterruptedException {
-        for (var endpoint : health.endpoints()) {
-            boolean isOther = endpoint.memberId() != record.memberId() || endpoint.isOutside(record.clusterId());
-            if (endpoint.serves() && isOther && Move.listensAt(process, endpoint.url())) {
-                throw wrongData(
-                        process,
-                        "it is member " + Long.toHexString(endpoint.memberId()) + " of cluster "
-                                + Long.toHexString(endpoint.clusterId()));
-            }
-        }
+    Verifier verifier() {
+        return verifier;
     }
 
-    /// The unit's settings may have been changed since its last start, or a mount may be missing.
-    private void requireRecordedDirectories(MemberProcess process)
-            throws CommandException, IOException, InterruptedException {
+    /// Cetera would take an empty member that this start has created for the unit's data. Some file systems give the
+    /// time of modification for that of creation, so only the contents are proof.
+    private void setAsideIfEmpty(MemberProcess process) throws IOException {
         var since = started;
-        if (since == null || MemberFiles.isOpenIn(process, record.directory())) {
-            return;
-        }
-        var snap = process.snapDirectory();
-        boolean isNew = snap.isAt(snap.path())
-                && !snap.isAt(record.directory().snap())
-                && Files.readAttributes(snap.path(), BasicFileAttributes.class)
-                        .creationTime()
-                        .toInstant()
-                        .isAfter(since);
-        if (process.isCetera() && !isNew) {
-            return; // its member ID and its revision decide
-        }
-        var _ = process.handle().destroyForcibly();
-        var failure = wrongData(process, "it has opened the backend in " + snap.path() + describeWal(process));
-        var member = snap.path().resolve("..").normalize();
-        // Some file systems give the time of modification instead, so only the contents are proof.
-        if (isNew && Doctor.holdsNoKeys(DataDirectory.of(member.resolve("..").normalize()))) {
-            // Cetera would take the empty member for the unit's data.
+        var member = process.snapDirectory().path().resolve("..").normalize();
+        if (since != null
+                && !process.handle().isAlive()
+                && verifier.hasNewDirectory(process, since)
+                && Doctor.holdsNoKeys(DataDirectory.of(member.resolve("..").normalize()))) {
             var aside = member.resolveSibling("member.empty-" + since.getEpochSecond());
             Files.move(member, aside);
             progress.line(member + " is new and holds no keys, so it was renamed to " + aside + ".");
         }
-        throw failure;
-    }
-
-    private static String describeWal(MemberProcess process) {
-        var wal = process.walDirectory();
-        return wal == null ? "" : ", and the WAL in " + wal.path();
     }
 
     /// Stops a member that this command has started on other directories. In the recorded ones, and in those of a
@@ -284,6 +154,7 @@ final class Switch {
             return Move.failure(finding + ". It keeps running. Unless you have restored a backup, stop " + unit
                     + " and correct its settings");
         }
+        var _ = process.handle().destroyForcibly();
         stop(process, MoveLease.notGranted());
         move.dropIn().install(record.programPath());
         return Move.failure(finding + ". " + unit + " is stopped, and has the drop-in. Correct its directories or"
@@ -297,11 +168,6 @@ final class Switch {
         progress.line(program.text + " has exited. From 'journalctl -u " + unit + "':");
         journal.reason().forEach(line -> progress.line("  " + line));
         return journal;
-    }
-
-    /// Returns why the member does not serve, after the outcome [Outcome#RUNS].
-    String lastProblem() {
-        return lastProblem;
     }
 
     /// Starts the units that have stopped with this one, and deletes the record. Without a serving member they may
@@ -326,19 +192,5 @@ final class Switch {
         move.dropIn().deleteDisabledCopy();
         MoveRecord.delete(DropInDirectory.of(unit));
         return failure;
-    }
-
-    /// Waits until the cluster has none of some problems.
-    ClusterHealth awaitCluster(Function<ClusterHealth, List<String>> problemsOf)
-            throws IOException, InterruptedException {
-        while (true) {
-            var health = check();
-            var problems = health == null ? List.of(lastProblem) : problemsOf.apply(health);
-            if (health != null && problems.isEmpty()) {
-                return health;
-            }
-            progress.waiting(String.join("; ", problems));
-            Thread.sleep(CHECK_INTERVAL);
-        }
     }
 }

@@ -257,9 +257,10 @@ record TakeOver(Move move, Session session, Progress progress) {
         }
         var dependentsFailure = change.end(outcome);
         if (outcome == Outcome.RUNS) {
-            throw Move.failure("Cetera runs, but does not serve: " + change.lastProblem());
+            throw Move.failure(
+                    "Cetera runs, but does not serve: " + change.verifier().lastProblem());
         }
-        var health = change.awaitCluster(cluster -> problemsOf(cluster, record.memberId()));
+        var health = change.verifier().awaitCluster(cluster -> problemsOf(cluster, record.memberId()));
         progress.line(move.unit() + " runs Cetera. Member " + health.describe(record.memberId()) + " serves revision "
                 + health.revision() + ", and all voters are healthy.");
         if (!dependentsFailure.isEmpty()) {
