@@ -11,10 +11,8 @@ import java.time.Duration;
 /// The time in which one member of a cluster may be stopped. Immutable.
 ///
 /// All moves request a lease with the same ID, so only one holds it. The holder checks the cluster, and stops its
-/// member
-/// before the lease expires. The next holder's check then finds that member either unhealthy or back. The lease is
-/// never
-/// renewed or revoked, so nothing has to be cleaned up after a crash.
+/// member before the lease expires. The next holder's check then finds that member either unhealthy or back. The
+/// lease is never renewed or revoked, so nothing has to be cleaned up after a crash.
 ///
 /// @param expiry the earliest expiry, by [System#nanoTime]
 record MoveLease(long expiry) {

@@ -12,8 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// Follows one start of a unit, of any `Type=` and `Restart=`. Confined to one thread.
 ///
 /// The unit's state may be that of the previous run until its invocation changes or the job of the start ends. From
-/// then
-/// on, a stop or yet another invocation shows that the start has failed.
+/// then on, a stop or yet another invocation shows that the start has failed.
 final class StartMonitor {
     private final Unit unit;
     private final String job;
