@@ -24,6 +24,12 @@ import org.jspecify.annotations.Nullable;
 final class FamilyFallback {
     private static final long DELAY_MILLIS = 300;
 
+    /// The delay after a connection to the other family has ended within this time. A port forwarder without a backend
+    /// accepts connections too, and must not displace a slow address for ever.
+    private static final long CAUTIOUS_DELAY_MILLIS = 3000;
+
+    private volatile long delayMillis = DELAY_MILLIS;
+
     private volatile List<InetSocketAddress> addresses = List.of();
 
     /// The address that a probe has reached, until gRPC dials its family. The other family is skipped meanwhile.
@@ -65,9 +71,16 @@ final class FamilyFallback {
             return false;
         }
         reachable = null;
+        if (reached != null) {
+            long start = System.nanoTime();
+            var unused = channel.closeFuture().addListener(future -> {
+                boolean wasBrief = System.nanoTime() - start < TimeUnit.MILLISECONDS.toNanos(CAUTIOUS_DELAY_MILLIS);
+                delayMillis = wasBrief && attempt.isSuccess() ? CAUTIOUS_DELAY_MILLIS : DELAY_MILLIS;
+            });
+        }
         if (!fallbacks.isEmpty()) {
             var timer = channel.eventLoop()
-                    .schedule(() -> probe(channel, attempt, fallbacks.iterator()), DELAY_MILLIS, TimeUnit.MILLISECONDS);
+                    .schedule(() -> probe(channel, attempt, fallbacks.iterator()), delayMillis, TimeUnit.MILLISECONDS);
             var unused = attempt.addListener(future -> timer.cancel(false));
         }
         return true;

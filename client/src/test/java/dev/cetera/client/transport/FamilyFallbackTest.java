@@ -61,6 +61,18 @@ class FamilyFallbackTest {
         assertThat(connect(slow, SLOW_MILLIS).isSuccess()).isTrue();
     }
 
+    @Test
+    void aSlowAddressIsKeptAfterTheOtherFamilysConnectionHasEndedAtOnce() throws Exception {
+        var slow = listen("127.0.0.1");
+        var broken = listen("::1");
+        fallback.setAddresses(List.of(slow, broken));
+
+        assertThat(connect(slow, SILENT_MILLIS).isSuccess()).isFalse();
+        connect(broken, 0).channel().closeFuture().sync();
+
+        assertThat(connect(slow, SLOW_MILLIS).isSuccess()).isTrue();
+    }
+
     private InetSocketAddress listen(String host) throws IOException {
         return (InetSocketAddress) scope.closing(new ServerSocket(0, 10, InetAddress.getByName(host)))
                 .getLocalSocketAddress();
