@@ -55,16 +55,22 @@ public record EndpointAddress(String text, boolean secure, String host, int port
     /// Parses the endpoints that are well-formed. As with Go's client, the others do not prevent their use.
     ///
     /// @param onMalformed receives the error of each endpoint that is left out
-    /// @throws IllegalArgumentException if all are malformed
+    /// @throws IllegalArgumentException if all are malformed. Also for a malformed one with a TLS scheme
+    ///     beside one without a scheme, which might then lose TLS
     public static List<EndpointAddress> parseUsable(List<String> texts, Consumer<String> onMalformed) {
         var addresses = new ArrayList<EndpointAddress>();
         var errors = new ArrayList<IllegalArgumentException>();
+        IllegalArgumentException tlsError = null;
         for (var text : texts) {
             try {
                 addresses.add(parse(text));
             } catch (IllegalArgumentException e) {
                 errors.add(e);
+                tlsError = text.matches("(?is).*(https|unixs):.*") ? e : tlsError;
             }
+        }
+        if (tlsError != null && addresses.stream().anyMatch(address -> !address.secure() && !address.cleartext())) {
+            throw tlsError;
         }
         for (var error : errors) {
             if (addresses.isEmpty()) {
@@ -156,6 +162,17 @@ public record EndpointAddress(String text, boolean secure, String host, int port
     /// choice open.
     public boolean cleartext() {
         return text.strip().toLowerCase(Locale.ROOT).startsWith("http://");
+    }
+
+    /// Parses a URL that a member advertises.
+    ///
+    /// @throws IllegalArgumentException also for an empty host, which would be the caller's and not the member's
+    public static EndpointAddress parseAdvertised(String url) {
+        var address = parse(url);
+        if (address.host().isEmpty()) {
+            throw new IllegalArgumentException("endpoint \"" + url + "\" has no host");
+        }
+        return address;
     }
 
     public boolean isSocketFile() {

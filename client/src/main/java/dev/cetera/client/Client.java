@@ -311,7 +311,7 @@ public final class Client implements AutoCloseable {
     /// even port 0, and one invalid URL must not prevent the use of the others.
     private boolean isEndpoint(String url) {
         try {
-            var unused = EndpointAddress.parse(url);
+            var unused = EndpointAddress.parseAdvertised(url);
             return true;
         } catch (IllegalArgumentException e) {
             if (invalidUrls.add(url)) {

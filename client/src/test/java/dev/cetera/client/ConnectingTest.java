@@ -58,9 +58,9 @@ class ConnectingTest {
     }
 
     @Test
-    void syncSkipsLearnerUrls() throws IOException {
+    void syncSkipsLearnersAndUrlsWithoutAHost() throws IOException {
         var member = scope.closing(new FakeMember(1));
-        member.clientUrls = List.of(member.endpoint());
+        member.clientUrls = List.of(member.endpoint(), "http://:1");
         member.learnerUrls = List.of("http://127.0.0.1:1");
         var client = scope.closing(Client.connect(member.endpoint()));
         client.kv().within(TIMEOUT).get("a"); // connects first, because the sync has a short timeout

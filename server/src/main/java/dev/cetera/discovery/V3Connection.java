@@ -10,6 +10,7 @@ import dev.cetera.endpoint.EndpointAddress;
 import dev.cetera.endpoint.Ipv6Zones;
 import dev.cetera.endpoint.TlsContexts;
 import dev.cetera.golang.GoCaBundles;
+import dev.cetera.logs.Log;
 import dev.cetera.net.EventLoops;
 import dev.cetera.rpc.MetadataKeys;
 import io.grpc.Channel;
@@ -41,6 +42,7 @@ import org.jspecify.annotations.Nullable;
 /// flags. It stays with one endpoint until that is unavailable, and then repeats the request on the next, so every
 /// request must be idempotent. Confined to one thread.
 final class V3Connection implements AutoCloseable {
+    private static final Log LOG = Log.of("discovery");
     /// The errors that a new auth token may resolve. Some releases deny a watch whose token has expired.
     private static final List<Refusal> STALE_TOKEN_ERRORS = List.of(
             Refusal.INVALID_TOKEN,
@@ -86,8 +88,8 @@ final class V3Connection implements AutoCloseable {
             throw new IOException("--discovery-cert and --discovery-key must be set together");
         }
         try {
-            for (var text : EndpointAddress.split(settings.get(MemberSetting.DISCOVERY_ENDPOINTS))) {
-                var address = EndpointAddress.parse(text);
+            var texts = EndpointAddress.split(settings.get(MemberSetting.DISCOVERY_ENDPOINTS));
+            for (var address : EndpointAddress.parseUsable(texts, error -> LOG.warning(error + "; ignoring it"))) {
                 targets.add(new Target(address, tls(settings, address)));
             }
         } catch (IllegalArgumentException e) {

@@ -87,4 +87,18 @@ class EndpointAddressTest {
         assertThatThrownBy(() -> EndpointAddress.parseUsable(List.of("a:", "b:"), errors::add))
                 .hasMessageContaining("\"a:\"");
     }
+
+    @Test
+    void aMalformedTlsEndpointIsNotDroppedBesideOneWithoutAScheme() {
+        assertThatThrownBy(() -> EndpointAddress.parseUsable(List.of("https://a:", "b:1"), error -> {}))
+                .hasMessageContaining("https://a:");
+        assertThat(EndpointAddress.parseUsable(List.of("https://a:", "https://b:1"), error -> {}))
+                .hasSize(1);
+    }
+
+    @Test
+    void anAdvertisedUrlNeedsAHost() {
+        assertThatThrownBy(() -> EndpointAddress.parseAdvertised("http://:2379"))
+                .hasMessageContaining("no host");
+    }
 }

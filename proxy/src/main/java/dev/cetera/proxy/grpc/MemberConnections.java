@@ -147,11 +147,21 @@ final class MemberConnections implements AutoCloseable {
         var urls = response.getMembersList().stream()
                 .filter(member -> !member.getIsLearner())
                 .flatMap(member -> member.getClientURLsList().stream())
-                .filter(url -> !encrypted || !EndpointAddress.parse(url).cleartext())
+                .filter(this::isUsable)
                 .toList();
         if (!urls.isEmpty() && !Set.copyOf(urls).equals(Set.copyOf(client.endpoints()))) {
             client.endpoints(urls);
             LOG.info("synchronized endpoints to " + urls);
+        }
+    }
+
+    private boolean isUsable(String advertisedUrl) {
+        try {
+            var address = EndpointAddress.parseAdvertised(advertisedUrl);
+            return !encrypted || !address.cleartext();
+        } catch (IllegalArgumentException e) {
+            LOG.warning("ignoring an invalid advertised client URL: " + e.getMessage());
+            return false;
         }
     }
 
