@@ -95,6 +95,31 @@ class CtlTest {
                 .endsWith("Error: unhealthy cluster\n");
     }
 
+    @Test
+    void aCommandThatCallsEachEndpointReportsEmptyAndMalformedOnes() {
+        var closed = closedEndpoint();
+        var result = runCtl("endpoint", "status", "--endpoints=a:x,," + closed + ",", "--command-timeout=100ms");
+        assertThat(result.code()).isEqualTo(1);
+        assertThat(result.err().lines().filter(line -> line.startsWith("Failed to get the status of endpoint ")))
+                .hasSize(3);
+        assertThat(result.err())
+                .contains(closed + " (context deadline exceeded)")
+                .doesNotContain("Exception");
+    }
+
+    @Test
+    void aListThatWouldLoseItsTlsSchemeOrALineIsReported() {
+        assertFails(
+                128,
+                "endpoint \"https://a:\" is not host:port",
+                "get",
+                "a",
+                "--endpoints=https://a:," + closedEndpoint());
+        assertThat(runCtl("get", "a", "--endpoints=" + closedEndpoint() + "\nb:1", "--command-timeout=100ms")
+                        .err())
+                .startsWith("Warning: --endpoints ends at its first line break");
+    }
+
     /// Scripts often append a comma to each endpoint.
     @Test
     void trailingCommaInEndpointsIsIgnored() throws IOException {

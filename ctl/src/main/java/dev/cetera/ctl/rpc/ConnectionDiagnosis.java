@@ -52,9 +52,14 @@ public final class ConnectionDiagnosis {
 
     /// Returns the problem and a possible remedy, or empty if a member responds or no diagnosis is possible.
     ///
-    /// @throws IllegalArgumentException if the endpoint is malformed or the TLS files are unusable
+    /// @throws IllegalArgumentException if the TLS files are unusable
     public static Optional<String> of(String endpoint, Target.TlsSettings encryption) {
-        var endpointAddress = EndpointAddress.parse(endpoint);
+        EndpointAddress endpointAddress;
+        try {
+            endpointAddress = EndpointAddress.parse(endpoint);
+        } catch (IllegalArgumentException _) {
+            return Optional.empty(); // its error names the problem
+        }
         if (endpointAddress.isSocketFile()) {
             return Optional.empty();
         }

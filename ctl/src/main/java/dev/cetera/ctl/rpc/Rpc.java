@@ -7,6 +7,7 @@ import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.client.call.StreamCall;
 import dev.cetera.client.call.TransportConfig;
 import dev.cetera.client.raw.RawClient;
+import dev.cetera.endpoint.EndpointAddress;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -115,8 +116,13 @@ public final class Rpc implements AutoCloseable {
 
     /// Calls one endpoint.
     ///
-    /// @throws RpcException if the call fails
+    /// @throws RpcException if the call fails, or the endpoint is malformed
     public <Q, A> A callAt(String endpoint, MethodDescriptor<Q, A> method, Q request, @Nullable Duration timeout) {
+        try {
+            var _ = EndpointAddress.parse(endpoint);
+        } catch (IllegalArgumentException e) {
+            throw new RpcException(e);
+        }
         var settings = CallSettings.DEFAULTS.withEndpoint(endpoint);
         return send(method, request, RetryPolicy.ALWAYS, settings, countdown(timeout));
     }

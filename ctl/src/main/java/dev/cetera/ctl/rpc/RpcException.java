@@ -18,6 +18,10 @@ public final class RpcException extends RuntimeException {
         super(goMessage(failure), null, false, false);
     }
 
+    RpcException(IllegalArgumentException malformedEndpoint) {
+        super(malformedEndpoint.getMessage(), null, false, false);
+    }
+
     static RpcException deadlineExceeded() {
         var status = Status.DEADLINE_EXCEEDED.withDescription(DEADLINE_EXCEEDED);
         return new RpcException(new CallFailure(status, CallFailure.Origin.DEADLINE, true));

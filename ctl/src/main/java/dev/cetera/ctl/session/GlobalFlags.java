@@ -187,6 +187,20 @@ public final class GlobalFlags {
         }
     }
 
+    /// Returns whether `--endpoints` has an empty element before another, as an unset variable leaves it.
+    static boolean hasEmptyEndpoint(Flags flags) {
+        return flags.text("discovery-srv").isEmpty()
+                && GoCsv.split(flags.text("endpoints")).reversed().stream()
+                        .dropWhile(String::isEmpty)
+                        .anyMatch(String::isEmpty);
+    }
+
+    /// Returns whether a line break ends the list of `--endpoints` before its last element.
+    static boolean hasIgnoredLine(Flags flags) {
+        return flags.text("discovery-srv").isEmpty()
+                && flags.text("endpoints").matches("(?s).*[^,\\s]\\s*\\n\\s*[^,\\s].*");
+    }
+
     static List<String> endpoints(Flags flags) throws CommandException {
         var domain = flags.text("discovery-srv");
         if (domain.isEmpty()) {

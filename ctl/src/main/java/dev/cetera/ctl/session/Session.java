@@ -201,7 +201,14 @@ public final class Session implements AutoCloseable {
                 throw new CommandException(ExitCode.BAD_CONNECTION, "etcdclient: no available endpoints");
             }
             if (target.endpoints().size() > 1) {
-                var _ = EndpointAddress.parseUsable(target.endpoints(), error -> warn("Warning: " + error));
+                try {
+                    var _ = EndpointAddress.parseUsable(target.endpoints(), error -> warn("Warning: " + error));
+                } catch (IllegalArgumentException e) {
+                    throw CommandException.badArguments(String.valueOf(e.getMessage()));
+                }
+            }
+            if (GlobalFlags.hasIgnoredLine(flags())) {
+                warn("Warning: --endpoints ends at its first line break; separate the endpoints with commas");
             }
             // Validate the output format before sending any request.
             var _ = format();
@@ -209,10 +216,15 @@ public final class Session implements AutoCloseable {
         return target;
     }
 
-    /// Returns the endpoints of the flags, or with `--cluster` the client URLs of all members.
+    /// Returns the endpoints of the flags, or with `--cluster` the client URLs of all members, for a command that calls
+    /// each. As in etcdctl, an empty element is one that fails, because it may stand for a member.
     public List<String> selectedEndpoints() throws CommandException, IOException {
         if (!flags().isTrue("cluster")) {
-            return target().endpoints();
+            var endpoints = new ArrayList<>(target().endpoints());
+            if (GlobalFlags.hasEmptyEndpoint(flags())) {
+                endpoints.add("");
+            }
+            return endpoints;
         }
         try {
             return members().getMembersList().stream()

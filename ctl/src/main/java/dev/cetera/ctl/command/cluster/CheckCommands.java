@@ -198,7 +198,7 @@ public final class CheckCommands {
         var metric = "process_resident_memory_bytes";
         var target = session.target();
         try (var http = MemberHttp.withConnectTimeoutOnly(target)) {
-            var response = http.get(target.endpoints().getFirst(), "/metrics");
+            var response = http.get(target.addresses().getFirst().text(), "/metrics");
             var bytes = MemberMetrics.parse(response.body(), metric).value(metric);
             if (bytes.isEmpty()) {
                 session.println(response.status() == 0 ? response.failure() : "could not find: " + metric);
