@@ -106,8 +106,8 @@ public record RecoveryPlan(MemberReport self, List<Member> members, Map<Long, Pe
 
     /// Like [#describe()].
     ///
-    /// @param hasMoved whether the survivor has left one of its [listed URLs][#listedUrls]. If all members have
-    ///     moved, each of them gets a plan that makes it the only one
+    /// @param hasMoved whether the survivor may have left one of its [listed URLs][#listedUrls]. If all
+    ///     members have moved, each of them gets a plan that makes it the only one
     public String describe(boolean hasMoved) {
         var lines = new ArrayList<String>();
         members.forEach(
@@ -130,8 +130,9 @@ public record RecoveryPlan(MemberReport self, List<Member> members, Map<Long, Pe
                     "Removed members return with empty directories: by themselves with --autopilot, otherwise after 'member add'.");
             if (hasMoved && members.size() > 1) {
                 lines.add("");
-                lines.add("This member seems to have moved from its listed peer URL " + String.join(",", listedUrls())
-                        + ". The others may have moved too, and still have their data.");
+                lines.add("This member's listed peer URL " + String.join(",", listedUrls())
+                        + " is not what it advertises, or is no address of this host.");
+                lines.add("If it has moved, the others may have moved too, and still have their data.");
                 lines.add("Only one host may run this plan. On several, it creates a separate cluster on each.");
             }
         }
