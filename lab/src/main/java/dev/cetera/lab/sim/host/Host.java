@@ -148,6 +148,9 @@ public final class Host implements SimChannel.Target {
     private @Nullable Joiner joiner;
 
     private @Nullable SimServices simServices;
+
+    /// A crash in [#finishWalWrite]. Another commit can get the backend's lock before the crash has ended the process.
+    private @Nullable SimulatedCrash walCrash;
     private TokenProvider tokenProvider = TokenProvider.none();
 
     /// The incarnation number, incremented at each start and stop. Events scheduled for an earlier incarnation are
@@ -453,8 +456,19 @@ public final class Host implements SimChannel.Target {
         if (waiting != engine || failing) {
             throw new IOException(name + " has stopped: Input/output error");
         }
-        boolean ranWal = waiting.runBatch(Engine.Stage.WAL);
-        ReferenceLog.check(waiting.runBatch(Engine.Stage.RAFT) || ranWal, () -> name + " waits for an idle WAL");
+        if (!waiting.failover().barrier().isAhead(Long.MAX_VALUE)) {
+            return true; // the WAL has caught up while the commit's thread was paused
+        }
+        if (walCrash != null) {
+            throw walCrash;
+        }
+        try {
+            boolean ranWal = waiting.runBatch(Engine.Stage.WAL);
+            ReferenceLog.check(waiting.runBatch(Engine.Stage.RAFT) || ranWal, () -> name + " waits for an idle WAL");
+        } catch (SimulatedCrash crash) {
+            walCrash = crash;
+            throw crash;
+        }
         return true;
     }
 
@@ -553,6 +567,7 @@ public final class Host implements SimChannel.Target {
         joiner = null;
         simServices = null;
         log = null;
+        walCrash = null;
         incarnationCount++;
         faults.disarm();
         environment.onStopped(this);
