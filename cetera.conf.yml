@@ -111,6 +111,8 @@ downgrade-check-time: 5000000000
 strict-reconfig-check: true
 # Refuse to join with an empty data directory under the ID of a member that has run before.
 strict-join-check: false
+# Preference for this member as the leader, from -100 to 100. The highest fit member leads.
+leader-priority: 0
 # Join, replace and promote members, and stay below the quota, automatically.
 autopilot: false
 # Comma-separated peer URLs of the cluster to join. Needs autopilot; ignored when the member has data.

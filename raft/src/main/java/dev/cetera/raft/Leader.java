@@ -371,6 +371,19 @@ final class Leader implements RoleState {
         maybeSendTimeoutNow(progress);
     }
 
+    long transferee() {
+        return transferee;
+    }
+
+    boolean isSendingSnapshot() {
+        for (var progress : peers) {
+            if (progress.mode instanceof Replication.Snapshot) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /// Accepts the next configuration change at once. A client may send it before the applied index rises.
     void onConfChangeApplied(long index) {
         if (index == pendingConfIndex) {

@@ -443,6 +443,21 @@ public final class Raft {
         }
     }
 
+    /// Returns the target of this leader's transfer in progress, or 0 if there is none.
+    public long transferee() {
+        return state instanceof Leader leader ? leader.transferee() : 0;
+    }
+
+    /// Returns whether this member is the leader and a peer waits for its snapshot.
+    public boolean isSendingSnapshot() {
+        return state instanceof Leader leader && leader.isSendingSnapshot();
+    }
+
+    /// Returns whether the configuration is joint, or the log has a change to it that is not yet applied.
+    public boolean isReconfiguring() {
+        return members.isJoint() || log.hasConfChange(log.applied() + 1, log.lastIndex());
+    }
+
     /// Returns whether this member is the leader and the match index of `member` is at least 90% of its own.
     public boolean isCaughtUp(long member) {
         return state instanceof Leader leader && leader.isCaughtUp(member);

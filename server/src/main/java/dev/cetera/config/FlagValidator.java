@@ -23,6 +23,8 @@ final class FlagValidator {
     /// Well below protobuf's limit of 2 GiB, leaving space for the messages that wrap a request.
     private static final long MAX_REQUEST_BYTES = 1_000_000_000;
 
+    private static final long MAX_LEADER_PRIORITY = 100;
+
     private final Flags flags;
     /// Receives the warnings.
     private final List<Note> notes;
@@ -39,6 +41,7 @@ final class FlagValidator {
         checkLogging();
         checkEtcdRules();
         checkAutopilot();
+        checkLeaderPriority();
         checkClusterCa();
         rejectUnsupported();
         warnAboutIgnoredFlags();
@@ -138,6 +141,27 @@ final class FlagValidator {
         } else if (flags.isChanged(MemberSetting.JOIN) && !flags.isSet(MemberSetting.INITIAL_CLUSTER)) {
             // The default initial cluster consists of this member alone, which must not bootstrap it.
             flags.put(MemberSetting.INITIAL_CLUSTER_STATE.name(), EXISTING);
+        }
+    }
+
+    private void checkLeaderPriority() throws ConflictException {
+        long priority = flags.get(MemberSetting.LEADER_PRIORITY);
+        try {
+            requireValidLeaderPriority(priority);
+        } catch (IllegalArgumentException e) {
+            throw conflict(String.valueOf(e.getMessage()));
+        }
+        if (priority != 0 && !FeatureGate.FAST_FAILOVER.isEnabled(Settings.of(flags))) {
+            var text = "--leader-priority has no effect with the feature gate FastFailover off, ignoring it";
+            notes.add(new Note(Level.WARNING, "etcdmain", text));
+        }
+    }
+
+    /// Throws [IllegalArgumentException] for a value out of range.
+    static void requireValidLeaderPriority(long priority) {
+        if (priority < -MAX_LEADER_PRIORITY || priority > MAX_LEADER_PRIORITY) {
+            throw new IllegalArgumentException("--leader-priority=" + priority + " is out of range, expected "
+                    + -MAX_LEADER_PRIORITY + " to " + MAX_LEADER_PRIORITY);
         }
     }
 

@@ -180,6 +180,12 @@ public final class MemberSetting {
                     "strict-join-check",
                     "false",
                     "Refuse to join with an empty data directory under the ID of a member that has run before.");
+    public static final Setting<Long> LEADER_PRIORITY = CLUSTERING
+            .ceteraOnly()
+            .signed(
+                    "leader-priority",
+                    "0",
+                    "Preference for this member as the leader, from -100 to 100. The highest fit member leads.");
     public static final Setting<Boolean> AUTOPILOT = CLUSTERING
             .ceteraOnly()
             .bool("autopilot", "false", "Join, replace and promote members, and stay below the quota, automatically.");

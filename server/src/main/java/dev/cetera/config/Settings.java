@@ -55,14 +55,18 @@ public final class Settings {
     /// Returns a copy with one setting changed.
     ///
     /// @param value the new value in command-line syntax
-    /// @throws IllegalArgumentException if the value is invalid for the flag's type
+    /// @throws IllegalArgumentException if the value is invalid for the flag
     public Settings with(String flag, String value) {
         var newEntries = new TreeMap<>(entries);
         var spec = entry(flag).spec();
         newEntries.put(spec.name(), parse(spec, value));
         var newIsSetByFlag = new TreeMap<>(isSetByFlag);
         newIsSetByFlag.put(spec.name(), true);
-        return new Settings(newEntries, newIsSetByFlag, retentionWithoutMode);
+        var changed = new Settings(newEntries, newIsSetByFlag, retentionWithoutMode);
+        if (spec.name().equals(MemberSetting.LEADER_PRIORITY.name())) {
+            FlagValidator.requireValidLeaderPriority(changed.get(MemberSetting.LEADER_PRIORITY));
+        }
+        return changed;
     }
 
     /// Returns the value of a setting. Unsigned values above [Long#MAX_VALUE] are negative.

@@ -1,6 +1,7 @@
 package dev.cetera.node;
 
 import java.util.List;
+import java.util.Map;
 
 /// A member's view of its own health and that of its peers, at one tick. Immutable.
 ///
@@ -10,6 +11,7 @@ import java.util.List;
 /// @param stalledMembers the members that are known to make no entries durable, possibly including this one
 /// @param unreliableMembers the members whose disks it has found too slow or full, possibly including this one
 /// @param successors the voters that could lead next, best first; empty unless this member is the leader
+/// @param priorityObstacles why each peer with a higher priority does not lead; empty unless this member is the leader
 public record Assessment(
         Probes probes,
         boolean hasStalledDisk,
@@ -17,7 +19,8 @@ public record Assessment(
         List<Long> cutLinks,
         List<Long> stalledMembers,
         List<Long> unreliableMembers,
-        List<Long> successors) {
+        List<Long> successors,
+        Map<Long, String> priorityObstacles) {
     public static final Assessment HEALTHY = new Assessment(
             new Probes(Verdict.PASS, Verdict.PASS, Verdict.PASS, false, false),
             false,
@@ -25,7 +28,8 @@ public record Assessment(
             List.of(),
             List.of(),
             List.of(),
-            List.of());
+            List.of(),
+            Map.of());
 
     /// The result of one check, from best to worst.
     public enum Verdict {

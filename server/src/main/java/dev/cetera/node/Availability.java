@@ -71,6 +71,7 @@ public final class Availability {
     private final RetryTracker retries = new RetryTracker();
     private volatile State state = State.SERVING;
     private volatile Peers peers = new Peers(true, false, true);
+    private volatile boolean expectsLeader;
     private boolean isClosed;
 
     /// Creates the state of a member that serves.
@@ -86,6 +87,16 @@ public final class Availability {
 
     public State state() {
         return state;
+    }
+
+    /// Returns whether a transfer among unequal priorities has begun within the last election timeout. The member
+    /// knows no leader for a round trip then, which must not fail the calls that require one.
+    public boolean expectsLeader() {
+        return expectsLeader;
+    }
+
+    public void setExpectsLeader(boolean isExpected) {
+        expectsLeader = isExpected;
     }
 
     /// Returns whether this member cannot serve, and another may.

@@ -120,7 +120,7 @@ public interface Node extends PeerRequestHandler {
     /// Returns the store's current revision.
     long revision();
 
-    /// Returns whether this member knows a leader.
+    /// Returns whether this member knows a leader, or [expects one][Availability#expectsLeader].
     boolean hasLeader();
 
     Availability availability();

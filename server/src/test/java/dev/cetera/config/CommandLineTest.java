@@ -151,6 +151,38 @@ final class CommandLineTest {
                         invalidConfig -> assertThat(invalidConfig.message()).startsWith(message));
     }
 
+    @ParameterizedTest
+    @CsvSource({"-101, false", "-100, true", "100, true", "101, false", "4294967296, false"})
+    void theLeaderPriorityHasOneRangeInEverySource(long priority, boolean isValid, @TempDir Path dir) throws Exception {
+        var file = Files.writeString(dir.resolve("c.yml"), "leader-priority: " + priority);
+        var message = "--leader-priority=" + priority + " is out of range, expected -100 to 100";
+        for (var outcome : List.of(
+                read("--leader-priority", String.valueOf(priority)),
+                CommandLine.read(List.of(), Map.of("ETCD_LEADER_PRIORITY", String.valueOf(priority))),
+                read("--config-file=" + file))) {
+            if (isValid) {
+                assertThat(((Outcome.Run) outcome).config().settings().get(MemberSetting.LEADER_PRIORITY))
+                        .isEqualTo(priority);
+            } else {
+                assertThat(((Outcome.InvalidConfig) outcome).message()).isEqualTo(message);
+            }
+        }
+        if (!isValid) {
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> Settings.DEFAULTS.with("leader-priority", String.valueOf(priority)))
+                    .withMessage(message);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, false, true", "1, true, false", "0, false, false"})
+    void aLeaderPriorityWithoutFailoverCausesAWarning(int priority, boolean hasFailover, boolean warns) {
+        var outcome = read("--leader-priority=" + priority, "--feature-gates=FastFailover=" + hasFailover);
+        assertThat(((Outcome.Run) outcome).notes().stream().map(Note::text))
+                .filteredOn(text -> text.startsWith("--leader-priority has no effect"))
+                .hasSize(warns ? 1 : 0);
+    }
+
     @Test
     void devPassesTheFlagsAfterItsOwnToTheMembers() {
         assertThat(read("dev")).isEqualTo(new Outcome.Dev(3, 2379, "", false, List.of()));

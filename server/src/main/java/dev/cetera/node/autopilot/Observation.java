@@ -65,7 +65,7 @@ record Observation(
         return mostCuts == 0 ? spare : (int) Math.min(spare - mostCuts, faultless - 1);
     }
 
-    private static Stream<MemberReport> reports(List<ObservedMember> observed) {
+    static Stream<MemberReport> reports(List<ObservedMember> observed) {
         return observed.stream().flatMap(member -> Stream.ofNullable(member.report()));
     }
 

@@ -6,6 +6,7 @@ import dev.cetera.api.ceterapb.MemberStatus;
 import dev.cetera.api.ceterapb.SelfCheck;
 import dev.cetera.cluster.Member;
 import dev.cetera.config.Clustering;
+import dev.cetera.config.FeatureGate;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.bootstrap.ClusterHistory;
@@ -88,6 +89,9 @@ public final class Observer {
         if (clusterCa.isPresent()) {
             report.setClusterCa(clusterCa.get());
         }
+        if (FeatureGate.FAST_FAILOVER.isEnabled(config.settings())) {
+            report.setLeaderPriority(Math.toIntExact(config.settings().get(MemberSetting.LEADER_PRIORITY)));
+        }
         return report.setState(MemberReport.State.RUNNING)
                 .setID(state.memberId())
                 .setName(config.name())
@@ -111,6 +115,7 @@ public final class Observer {
                 .addAllUnreliableIDs(health.unreliableMembers())
                 .addAllCutLinkIDs(health.cutLinks())
                 .addAllSuccessorIDs(health.successors())
+                .putAllPriorityObstacles(health.priorityObstacles())
                 .setClusterID(state.clusterId())
                 .addAllHistory(clusterHistory.members())
                 .addAllTokenHashes(clusterHistory.tokenHashes())

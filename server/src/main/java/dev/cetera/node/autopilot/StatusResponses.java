@@ -2,6 +2,7 @@ package dev.cetera.node.autopilot;
 
 import dev.cetera.api.ceterapb.ClientCertificates;
 import dev.cetera.api.ceterapb.ClusterStatusResponse;
+import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.api.ceterapb.MemberStatus;
 import dev.cetera.node.certificate.CertificateRecords;
 
@@ -23,7 +24,8 @@ final class StatusResponses {
             response.addAllActivities(plan.waitReasons());
         }
         for (var observed : cluster.members()) {
-            response.addMembers(describe(observed, cluster.leader()));
+            response.addMembers(
+                    describe(observed, cluster.leader()).setPriorityObstacle(priorityObstacle(observed, cluster)));
             var report = observed.report();
             if (report != null && observed.id() == cluster.leader()) {
                 response.addAllSuccessorIDs(report.getSuccessorIDsList());
@@ -40,7 +42,26 @@ final class StatusResponses {
         return response.setClientCertificates(CertificateRecords.merge(records)).build();
     }
 
-    private static MemberStatus describe(ObservedMember observed, long leader) {
+    /// Returns why a preferred member does not lead, or an empty string.
+    private static String priorityObstacle(ObservedMember observed, Observation cluster) {
+        var report = observed.report();
+        var leaderReport = Observation.reports(cluster.membersMatching(member -> member.id() == cluster.leader()))
+                .findAny()
+                .orElse(null);
+        if (leaderReport == null || (report != null && !report.hasLeaderPriority())) {
+            return "";
+        } else if (leaderReport.hasLeaderPriority()) {
+            return leaderReport.getPriorityObstaclesOrDefault(observed.id(), "");
+        }
+        int lowest = Observation.reports(cluster.members())
+                .mapToInt(MemberReport::getLeaderPriority)
+                .reduce(0, Math::min);
+        return report != null && report.getLeaderPriority() > lowest
+                ? "the leader ignores priorities, because it runs etcd or an older build, or has failover turned off"
+                : "";
+    }
+
+    private static MemberStatus.Builder describe(ObservedMember observed, long leader) {
         var member = observed.member();
         var voterRole = member.id() == leader ? MemberStatus.Role.LEADER : MemberStatus.Role.FOLLOWER;
         var status = MemberStatus.newBuilder();
@@ -49,6 +70,9 @@ final class StatusResponses {
             status.addAllFaults(report.getFaultsList())
                     .setProgram(report.getProgram())
                     .setCommit(report.getCommit());
+        }
+        if (report != null && report.hasLeaderPriority()) {
+            status.setLeaderPriority(report.getLeaderPriority());
         }
         if (report != null && report.hasClusterCa()) {
             status.setClusterCa(report.getClusterCa());
@@ -60,7 +84,6 @@ final class StatusResponses {
                 .setRole(member.learner() ? MemberStatus.Role.LEARNER : voterRole)
                 .setHealth(observed.health())
                 .setLag(observed.lag())
-                .setAutopilot(observed.hasAutopilot())
-                .build();
+                .setAutopilot(observed.hasAutopilot());
     }
 }

@@ -226,6 +226,7 @@ final class Components {
                 environment,
                 state.health(),
                 backpressure,
+                state::membership,
                 () -> tasks.isPublished() && state.divergence() == null && !backpressure.isBehind());
         machine.backend().setCommitBarrier(failover.barrier());
 

@@ -1,7 +1,9 @@
 package dev.cetera.node.failover;
 
 import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.Membership;
 import dev.cetera.config.FeatureGate;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.FailoverMetrics;
@@ -13,7 +15,10 @@ import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.Message;
 import dev.cetera.raft.Raft;
+import java.util.List;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Drives the [HealthMonitor], publishes its results, and acts on them. With the feature gate off, it sends no reports,
@@ -35,7 +40,18 @@ public final class Failover {
     private final HandoverPolicy handoverPolicy;
     private final Availability availability;
     private final WalBarrier barrier = new WalBarrier();
+    private final int priority;
+    private final long priorityWaitTicks;
+    private final Supplier<Membership> membership;
 
+    /// Null until a peer has reported a priority other than this member's.
+    private @Nullable PriorityPolicy priorityPolicy;
+
+    private boolean hasUnequalPriorities;
+    private volatile boolean isStopping;
+
+    /// The ticks for which the latest transfer may still elect its target; 0 while all priorities are equal.
+    private int transferTicks;
     private long earlyIndex;
     private @Nullable HealthReport lastReport;
     private int ticksSinceReport;
@@ -49,6 +65,7 @@ public final class Failover {
             NodeEnvironment environment,
             MemberHealth health,
             BackendState backend,
+            Supplier<Membership> membership,
             BooleanSupplier isFitToLead) {
         this.isEnabled = FeatureGate.FAST_FAILOVER.isEnabled(config.settings());
         this.self = self;
@@ -58,6 +75,9 @@ public final class Failover {
         this.metrics = environment.metrics().failover;
         this.isFitToLead = isFitToLead;
         this.health = health;
+        this.priority = Math.toIntExact(config.settings().get(MemberSetting.LEADER_PRIORITY));
+        this.priorityWaitTicks = (long) environment.limits().priorityWaitElections() * thresholds.election();
+        this.membership = membership;
         this.monitor = new HealthMonitor(
                 self,
                 thresholds,
@@ -87,6 +107,11 @@ public final class Failover {
         return barrier;
     }
 
+    /// Records that the member has begun to stop, so that no leader prefers it.
+    public void onStopping() {
+        isStopping = true;
+    }
+
     /// Records the commit index of an append, which this member may drop.
     public void onLeaderCommit(long index) {
         monitor.onLeaderCommit(index);
@@ -101,6 +126,19 @@ public final class Failover {
 
     public void onMessage(Message message) {
         monitor.links.onMessage(message);
+        if (hasUnequalPriorities && isPartOfTransfer(message)) {
+            setTransferTicks(thresholds.election());
+        }
+    }
+
+    private static boolean isPartOfTransfer(Message message) {
+        return message instanceof Message.TimeoutNow
+                || (message instanceof Message.VoteRequest request && request.campaign() == Message.Campaign.TRANSFER);
+    }
+
+    private void setTransferTicks(int ticks) {
+        transferTicks = ticks;
+        availability.setExpectsLeader(ticks > 0);
     }
 
     /// Returns the message that raft gets in place of a received one. A stalled member confirms no reads for an
@@ -139,6 +177,12 @@ public final class Failover {
         return isEnabled && (leader == self || transport.supportsFailover(leader));
     }
 
+    /// Returns the ticks that a proposal without a fence gets to pass from the old leader to the new one. Where
+    /// priorities differ, the old leader may be distant, and its transfer must fail no call.
+    public int forwardingTicks() {
+        return hasUnequalPriorities ? thresholds.election() : 1;
+    }
+
     public void onProposedAgain(int count, long term) {
         metrics.repeatedProposals.add(count);
         LOG.info("proposing " + count + " writes again, which were not committed before term " + term);
@@ -168,11 +212,40 @@ public final class Failover {
     public void tick(Raft raft) {
         monitor.tick(raft);
         if (isEnabled) {
+            observePriorities(raft);
             updateAvailability(raft);
             sendReport(raft);
         }
         publish(raft);
-        handoverPolicy.tick(raft);
+        handoverPolicy.tick(raft, priorityPolicy);
+        if (hasUnequalPriorities && raft.transferee() != 0) {
+            setTransferTicks(thresholds.election());
+        } else if (transferTicks > 0) {
+            setTransferTicks(transferTicks - 1);
+        }
+    }
+
+    private void observePriorities(Raft raft) {
+        hasUnequalPriorities = monitor.links.anyReport(
+                report -> report.candidacy() != null && report.candidacy().priority() != priority);
+        if (priorityPolicy == null && hasUnequalPriorities) {
+            priorityPolicy =
+                    new PriorityPolicy(priority, priorityWaitTicks, thresholds, monitor, transport, membership);
+        }
+        if (priorityPolicy != null) {
+            priorityPolicy.tick(raft);
+        }
+    }
+
+    private HealthReport.Candidacy candidacy() {
+        if (!hasUnequalPriorities) {
+            return new HealthReport.Candidacy(priority, isStopping, List.of());
+        }
+        var heard = monitor.links.heard();
+        var unlinked = monitor.links.peers().stream()
+                .filter(id -> !heard.contains(id) && transport.activeSince(id).isEmpty())
+                .toList();
+        return new HealthReport.Candidacy(priority, isStopping, unlinked);
     }
 
     private void updateAvailability(Raft raft) {
@@ -203,7 +276,7 @@ public final class Failover {
             return;
         }
         var report = monitor.report(
-                raft, isFitToLead.getAsBoolean(), health.current().probes().isReady());
+                raft, isFitToLead.getAsBoolean(), health.current().probes().isReady(), candidacy());
         if (++ticksSinceReport < thresholds.report() && report.equals(lastReport)) {
             return;
         }
@@ -221,7 +294,10 @@ public final class Failover {
 
     private void publish(Raft raft) {
         var before = health.current().faults();
-        var assessment = monitor.assess(raft, availability.state() == State.NO_QUORUM && availability.isRedirecting());
+        var assessment = monitor.assess(
+                raft,
+                availability.state() == State.NO_QUORUM && availability.isRedirecting(),
+                priorityPolicy == null ? Map.of() : priorityPolicy.obstacles());
         health.publish(assessment);
         metrics.slowDisk.set(monitor.hasSlowDisk() ? 1 : 0);
         metrics.stalled.set(assessment.hasStalledDisk() ? 1 : 0);

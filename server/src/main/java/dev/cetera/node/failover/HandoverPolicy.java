@@ -6,9 +6,11 @@ import dev.cetera.metrics.Counter;
 import dev.cetera.raft.Raft;
 import dev.cetera.raft.Role;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
-/// Moves the leadership to a voter with a faster disk or more links. With failover turned off, it acts only on a
-/// backend that blocks writes, which would otherwise stop the whole cluster. Confined to the "raft" loop.
+/// Moves the leadership to a voter with a faster disk, more links or a higher priority. With failover turned off, it
+/// acts only on a backend that blocks writes, which would otherwise stop the whole cluster. Confined to the "raft"
+/// loop.
 ///
 /// A handover is an ordinary leadership transfer, which is always safe. These rules avoid flapping:
 ///
@@ -17,6 +19,7 @@ import java.util.function.Predicate;
 /// - The successor must reach every member that the leader reaches, and have neither a slow disk nor entries waiting to
 ///   be applied.
 /// - A member starts at most one handover in ten election timeouts, unless its backend blocks writes.
+/// - A transfer for priority comes last, and does not count as such a handover. One for a fault can replace it.
 final class HandoverPolicy {
     private static final Log LOG = Log.of("failover");
 
@@ -37,6 +40,9 @@ final class HandoverPolicy {
     private long ticksSinceHandover = Integer.MAX_VALUE;
     private boolean isSteppingDown;
 
+    /// The target of the transfer for priority that is in progress, or 0.
+    private long priorityTarget;
+
     HandoverPolicy(boolean isFailoverEnabled, HealthMonitor monitor, Thresholds thresholds, Counter handovers) {
         this.isFailoverEnabled = isFailoverEnabled;
         this.links = monitor.links;
@@ -46,7 +52,10 @@ final class HandoverPolicy {
         this.handovers = handovers;
     }
 
-    void tick(Raft raft) {
+    /// Starts a handover if one is due.
+    ///
+    /// @param priorities null if all priorities have been equal
+    void tick(Raft raft, @Nullable PriorityPolicy priorities) {
         long peerIndex = raft.peerQuorumIndex();
         boolean isQuorumPrompt = peerIndex >= earlierLastIndex;
         walLagTicks = isQuorumPrompt && raft.durableIndex() < previousPeerIndex ? walLagTicks + 1 : 0;
@@ -56,8 +65,9 @@ final class HandoverPolicy {
         ticksSinceHandover++;
         boolean isBackendStalled = backend.blocksWrites() || backend.stalledTicks() >= thresholds.hung();
         isSteppingDown &= isBackendStalled;
+        priorityTarget = raft.transferee() == priorityTarget ? priorityTarget : 0;
         if (raft.status().role() != Role.LEADER
-                || !raft.acceptsProposals()
+                || (!raft.acceptsProposals() && priorityTarget == 0)
                 || links.peers().isEmpty()) {
             return;
         }
@@ -68,6 +78,9 @@ final class HandoverPolicy {
                 transfer(raft, _ -> true, "this member's disk is much slower than those of a quorum");
             } else {
                 forLink(raft);
+            }
+            if (priorities != null && raft.acceptsProposals()) {
+                forPriority(raft, priorities);
             }
         }
     }
@@ -108,10 +121,21 @@ final class HandoverPolicy {
         }
     }
 
+    private void forPriority(Raft raft, PriorityPolicy priorities) {
+        priorities.takeTarget().ifPresent(target -> {
+            priorityTarget = target;
+            handovers.increment();
+            LOG.info("transferring leadership to " + MemberId.text(target) + ": it has the higher priority "
+                    + priorities.priorityOf(target));
+            raft.transferLeader(target);
+        });
+    }
+
     /// Transfers the leadership to the best voter that is fit and suitable, if there is one.
     private void transfer(Raft raft, Predicate<Long> isSuitable, String reason) {
         successors.fit(raft).filter(isSuitable).findFirst().ifPresent(target -> {
             ticksSinceHandover = 0;
+            priorityTarget = 0;
             handovers.increment();
             LOG.warning("transferring leadership to " + MemberId.text(target) + ": " + reason);
             raft.transferLeader(target);

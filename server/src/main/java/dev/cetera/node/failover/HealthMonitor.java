@@ -12,6 +12,7 @@ import dev.cetera.raft.Raft;
 import dev.cetera.raft.Role;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
@@ -219,7 +220,8 @@ final class HealthMonitor {
     /// Returns the assessment.
     ///
     /// @param isCutOff whether the member redirects its clients for lack of a leader
-    Assessment assess(Raft raft, boolean isCutOff) {
+    /// @param priorityObstacles see [Assessment#priorityObstacles]
+    Assessment assess(Raft raft, boolean isCutOff, Map<Long, String> priorityObstacles) {
         var stalled = stalledMembers();
         var unreliable = unreliableMembers();
         var cutLinks = links.peers().stream().filter(links::isCut).toList();
@@ -253,13 +255,14 @@ final class HealthMonitor {
                 cutLinks,
                 stalled,
                 unreliable,
-                raft.status().role() == Role.LEADER ? successors.ranking(raft) : List.of());
+                raft.status().role() == Role.LEADER ? successors.ranking(raft) : List.of(),
+                priorityObstacles);
     }
 
     /// Returns the report for the peers.
     ///
     /// @param isFitToLead false if the member has a fault that this class does not observe
-    HealthReport report(Raft raft, boolean isFitToLead, boolean isReady) {
+    HealthReport report(Raft raft, boolean isFitToLead, boolean isReady, HealthReport.Candidacy candidacy) {
         boolean isServing = hasHadLeader && state == State.SERVING;
         boolean hasPromptDisks = wal.promptTicks() >= thresholds.election() && backend.isPrompt();
         // A new leader renews no lease until it has applied the earlier entries.
@@ -277,6 +280,7 @@ final class HealthMonitor {
                 links.heard(),
                 links.connected(),
                 observedStalls(),
-                thresholds.linkTimeout() * thresholds.tickMillis());
+                thresholds.linkTimeout() * thresholds.tickMillis(),
+                candidacy);
     }
 }

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /// What a member reports to its peers several times in an election timeout. Immutable.
 ///
-/// The encoding is a byte of flags, the lists, each as a count byte and 8-byte IDs, and 4 bytes of timeout. Older
-/// builds omit the timeout, or also the last list. Further bytes are ignored.
+/// The encoding is a byte of flags, the lists, each as a count byte and 8-byte IDs, 4 bytes of timeout, and the
+/// [Candidacy]. Older builds omit the candidacy, or also the timeout and the third list. Further bytes are ignored.
 ///
 /// @param isServing whether it is in contact with a leader, or leads a quorum
 /// @param canLead whether it would serve promptly as the leader
@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// @param connected those of them that also receive its own
 /// @param stalled the members that it has itself observed to make no entries durable
 /// @param linkTimeoutMillis its own [Thresholds#linkTimeout], which spans two of its reports; 0 from older builds
+/// @param candidacy null from older builds
 record HealthReport(
         boolean isServing,
         boolean canLead,
@@ -31,8 +32,17 @@ record HealthReport(
         List<Long> heard,
         List<Long> connected,
         List<Long> stalled,
-        int linkTimeoutMillis) {
-    /// The number of peers whose IDs fit a message three times.
+        int linkTimeoutMillis,
+        @Nullable Candidacy candidacy) {
+    /// What a leader needs to prefer a member. It is encoded as a byte of priority and the list.
+    ///
+    /// @param priority its `--leader-priority`
+    /// @param isStopping whether it has begun to stop; encoded among the flags
+    /// @param unlinked the peers that it neither hears nor has a connection to. Only this shows its links to etcd
+    ///     members, which are silent towards a follower. Empty while all priorities are equal.
+    record Candidacy(int priority, boolean isStopping, List<Long> unlinked) {}
+
+    /// The number of peers whose IDs fit a message three times. No peer is both heard and unlinked.
     static final int MAX_PEERS = 40;
 
     private static final int SERVING = 1;
@@ -41,6 +51,7 @@ record HealthReport(
     private static final int READY = 8;
     private static final int UNRELIABLE = 16;
     private static final int ONE_UNREADY_AT_MOST = 32;
+    private static final int STOPPING = 64;
 
     /// Returns whether the sender of this report is connected to all other `members`.
     boolean reaches(long sender, List<Long> members) {
@@ -48,18 +59,31 @@ record HealthReport(
     }
 
     byte[] encode() {
-        var out = ByteBuffer.allocate(8 + Long.BYTES * (heard.size() + connected.size() + stalled.size()));
+        int candidacyBytes =
+                candidacy == null ? 0 : 2 + Long.BYTES * candidacy.unlinked().size();
+        var out = ByteBuffer.allocate(
+                8 + Long.BYTES * (heard.size() + connected.size() + stalled.size()) + candidacyBytes);
         out.put((byte) ((isServing ? SERVING : 0)
                 | (canLead ? CAN_LEAD : 0)
                 | (isCommitBlocked ? COMMIT_BLOCKED : 0)
                 | (isReady ? READY : 0)
                 | (isUnreliable ? UNRELIABLE : 0)
-                | (hasOneUnreadyAtMost ? ONE_UNREADY_AT_MOST : 0)));
+                | (hasOneUnreadyAtMost ? ONE_UNREADY_AT_MOST : 0)
+                | (candidacy != null && candidacy.isStopping() ? STOPPING : 0)));
         for (var ids : List.of(heard, connected, stalled)) {
-            out.put((byte) ids.size());
-            ids.forEach(out::putLong);
+            writeIds(out, ids);
         }
-        return out.putInt(linkTimeoutMillis).array();
+        out.putInt(linkTimeoutMillis);
+        if (candidacy != null) {
+            out.put((byte) candidacy.priority());
+            writeIds(out, candidacy.unlinked());
+        }
+        return out.array();
+    }
+
+    private static void writeIds(ByteBuffer out, List<Long> ids) {
+        out.put((byte) ids.size());
+        ids.forEach(out::putLong);
     }
 
     /// Returns null if the report is truncated.
@@ -77,7 +101,8 @@ record HealthReport(
                     readIds(in),
                     readIds(in),
                     in.hasRemaining() ? readIds(in) : List.of(),
-                    in.hasRemaining() ? in.getInt() : 0);
+                    in.hasRemaining() ? in.getInt() : 0,
+                    in.hasRemaining() ? new Candidacy(in.get(), (flags & STOPPING) != 0, readIds(in)) : null);
         } catch (BufferUnderflowException _) {
             return null;
         }

@@ -241,6 +241,14 @@ final class PeerLinks {
         return link == null ? null : freshReport(link);
     }
 
+    /// Returns the priority in a peer's latest report, however old, or null if it has reported none.
+    @Nullable
+    Integer lastPriority(long peer) {
+        var link = links.get(peer);
+        var candidacy = link == null || link.report == null ? null : link.report.candidacy();
+        return candidacy == null ? null : candidacy.priority();
+    }
+
     private @Nullable HealthReport freshReport(Link link) {
         return now - link.reported < timeoutTicks ? link.report : null;
     }

@@ -4,10 +4,11 @@ import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.Raft;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
-/// Ranks the voters as the next leader: by their fitness, then by whether they have the committed entries, and then as
-/// etcd does, by how long they have been connected. Confined to the "raft" loop.
+/// Ranks the voters as the next leader: by their fitness, by the preferences of [PriorityPolicy], by whether they have
+/// the committed entries, and then as etcd does, by how long they have been connected. Confined to the "raft" loop.
 final class Successors {
     /// The ticks within which a healthy follower responds.
     private static final int PROMPT_TICKS = 2;
@@ -23,11 +24,17 @@ final class Successors {
     private final PeerLinks links;
     private final RaftTransport transport;
     private final Thresholds thresholds;
+    private Map<Long, Integer> preferences = Map.of();
 
     Successors(PeerLinks links, RaftTransport transport, Thresholds thresholds) {
         this.links = links;
         this.transport = transport;
         this.thresholds = thresholds;
+    }
+
+    /// Sets the order among voters of equal fitness. A higher value ranks first, and the default is 0.
+    void setPreferences(Map<Long, Integer> newPreferences) {
+        preferences = newPreferences;
     }
 
     /// Returns the other voters, best first. Only the leader knows enough for this.
@@ -36,6 +43,7 @@ final class Successors {
         return links.peers().stream()
                 .filter(raft.confState().voters()::contains)
                 .sorted(Comparator.comparing(this::fitness)
+                        .thenComparingInt(id -> -preferences.getOrDefault(id, 0))
                         .thenComparing(id -> raft.matchIndex(id) < commit)
                         .thenComparingLong(id -> transport.activeSince(id).orElse(Long.MAX_VALUE)))
                 .toList();
@@ -43,7 +51,15 @@ final class Successors {
 
     /// Returns the voters of [#ranking] that have no known fault.
     Stream<Long> fit(Raft raft) {
-        return ranking(raft).stream().filter(id -> fitness(id) == Fitness.FIT);
+        return ranking(raft).stream().filter(this::isFit);
+    }
+
+    boolean isFit(long peer) {
+        return fitness(peer) == Fitness.FIT;
+    }
+
+    boolean isUnresponsive(long peer) {
+        return fitness(peer) == Fitness.UNRESPONSIVE;
     }
 
     /// Returns whether a peer reports that it could lead, and is connected to all of `members`.

@@ -268,7 +268,7 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
                 }
                 deferredProposals.expire(time.nanos());
                 delayedWrites.expire(time.nanos());
-                lostProposalDetector.tick(raft, effects::abandonBefore);
+                lostProposalDetector.tick(raft, failover.forwardingTicks(), effects::abandonBefore);
                 lostLogDetector.tick();
                 failover.tick(raft);
             }

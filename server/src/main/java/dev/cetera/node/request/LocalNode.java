@@ -195,7 +195,7 @@ public final class LocalNode implements Node {
 
     @Override
     public boolean hasLeader() {
-        return state.status().leader() != 0;
+        return state.status().leader() != 0 || availability().expectsLeader();
     }
 
     @Override

@@ -222,6 +222,7 @@ public final class MemberRuntime implements AutoCloseable {
     /// Transfers leadership if this member is the leader and another can take over. Call it before [#close], while
     /// peers are still reachable. Blocks for at most the request timeout.
     public void transferLeadership() throws InterruptedException {
+        engine.failover().onStopping();
         leadershipHandover.run();
     }
 

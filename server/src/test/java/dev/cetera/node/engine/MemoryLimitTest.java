@@ -39,6 +39,7 @@ class MemoryLimitTest {
                     defaults.inflightAppends(),
                     defaults.inboundMessageBytes(),
                     defaults.maxCompactionWaitNanos(),
+                    defaults.priorityWaitElections(),
                     defaults.state().withMemoryBytes(limits[i++]));
             member.start();
         }

@@ -95,7 +95,8 @@ class HealthRulesTest {
                                 reached,
                                 reached,
                                 List.of(),
-                                600));
+                                600,
+                                null));
             }
             var cutLinks = members.stream()
                     .filter(id -> id != self && !reports.containsKey(id))

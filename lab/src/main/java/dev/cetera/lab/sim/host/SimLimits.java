@@ -45,6 +45,9 @@ public record SimLimits(
     /// commit moves one page, and truncation takes several steps.
     public static final ShrinkPolicy SHRINK_POLICY = new ShrinkPolicy(4096, 0, 4096, 8 * 4096);
 
+    /// Short enough for transfers for priority to occur among the faults.
+    public static final int PRIORITY_WAIT_ELECTIONS = 3;
+
     private static final int SMALL_PAGE = 1024;
 
     public static SimLimits random(Random random) {
@@ -123,6 +126,7 @@ public record SimLimits(
                 random.nextBoolean() ? 64 << 20 : 3_000 + random.nextInt(20_000),
                 // An etcd leader does not delay snapshots for a compaction, so members must handle half-compacted ones.
                 random.nextInt(4) == 0 ? NodeLimits.DEFAULTS.maxCompactionWaitNanos() : 0,
+                PRIORITY_WAIT_ELECTIONS,
                 new StateLimits(
                                 store,
                                 leases.withCheckpointIntervalSeconds(1),
