@@ -15,6 +15,8 @@ public record ClusterStatus(boolean hasQuorum, int failureTolerance, List<Member
     /// @param lag the number of committed entries that it has not applied, or -1 if that is unknown
     /// @param program `cetera`, `etcd` or `unknown`
     /// @param commit the commit of a Cetera member or `unknown`; empty for etcd
+    /// @param leaderPriority its `--leader-priority`, or 0 if it reports none
+    /// @param priorityObstacle why it does not lead although its priority prefers it; otherwise empty
     /// @param faults each completes the sentence "The member is ..."
     /// @param cas the IDs of the cluster CAs that it trusts, first the one that it uses
     public record Member(
@@ -26,6 +28,8 @@ public record ClusterStatus(boolean hasQuorum, int failureTolerance, List<Member
             boolean autopilot,
             String program,
             String commit,
+            int leaderPriority,
+            String priorityObstacle,
             List<String> faults,
             List<String> cas) {}
 }

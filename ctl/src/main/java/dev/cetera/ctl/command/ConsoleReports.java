@@ -64,6 +64,8 @@ final class ConsoleReports implements AutoCloseable {
                         member.getAutopilot(),
                         ClusterStatusPrinter.program(member),
                         ClusterStatusPrinter.commit(member),
+                        member.getLeaderPriority(),
+                        member.getPriorityObstacle(),
                         List.copyOf(member.getFaultsList()),
                         member.hasClusterCa() ? ClusterStatusPrinter.trustedCaIds(member.getClusterCa()) : List.of()))
                 .toList();

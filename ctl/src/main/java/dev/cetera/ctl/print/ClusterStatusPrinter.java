@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 
 /// Formats the result of `cluster status`. Stateless.
 public final class ClusterStatusPrinter {
-    /// Whether the members' programs and commits are printed.
+    /// Whether the members' programs, commits and leader priorities are printed.
     public enum Width {
         NORMAL,
         WIDE
@@ -29,6 +29,7 @@ public final class ClusterStatusPrinter {
                 .add("Autopilot", ClusterStatusPrinter::autopilot)
                 .addIf(width == Width.WIDE, "Program", ClusterStatusPrinter::program)
                 .addIf(width == Width.WIDE, "Commit", member -> escape(commit(member)))
+                .addIf(width == Width.WIDE, "Priority", ClusterStatusPrinter::priority)
                 .addIf(
                         clusterCa,
                         "Uses CA",
@@ -48,6 +49,10 @@ public final class ClusterStatusPrinter {
                     out.line(summary(status));
                     status.getActivitiesList().forEach(activity -> out.line("- " + escape(activity)));
                     for (var member : status.getMembersList()) {
+                        if (width == Width.WIDE && !member.getPriorityObstacle().isEmpty()) {
+                            out.line(escape("- member " + member.getName() + " is preferred, but does not lead: "
+                                    + member.getPriorityObstacle()));
+                        }
                         var error = member.getClusterCa().getReloadError();
                         if (!error.isEmpty()) {
                             out.line(escape("- member " + member.getName() + " keeps its previous CAs: " + error));
@@ -68,6 +73,13 @@ public final class ClusterStatusPrinter {
 
     private static String autopilot(MemberStatus member) {
         return member.getHealth() == MemberStatus.Health.UNREACHABLE ? "unknown" : member.getAutopilot() ? "on" : "off";
+    }
+
+    private static String priority(MemberStatus member) {
+        if (member.hasLeaderPriority()) {
+            return String.valueOf(member.getLeaderPriority());
+        }
+        return member.getHealth() == MemberStatus.Health.UNREACHABLE ? "unknown" : "none";
     }
 
     /// Returns `cetera`, `etcd` or `unknown`.
@@ -135,6 +147,12 @@ public final class ClusterStatusPrinter {
                 .raw(jsonArray(member.getClientURLsList()));
         if (width == Width.WIDE) {
             json.name("program").text(program(member)).name("commit").text(commit(member));
+            if (member.hasLeaderPriority()) {
+                json.name("leaderPriority").raw(member.getLeaderPriority());
+            }
+            if (!member.getPriorityObstacle().isEmpty()) {
+                json.name("priorityObstacle").text(member.getPriorityObstacle());
+            }
         }
         if (member.getFaultsCount() > 0) {
             json.name("faults").raw(jsonArray(member.getFaultsList()));

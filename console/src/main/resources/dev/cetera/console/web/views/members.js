@@ -5,7 +5,7 @@ import { badge, card, dataTable, meter } from "../widgets.js";
 
 /** @typedef {import("./cluster.js").Member} Member */
 /** @typedef {import("./cluster.js").Status} Status */
-/** @typedef {{id: string, health: string, autopilot: boolean, program: string, commit: string, faults: string[], cas: string[]}} AssessedMember */
+/** @typedef {{id: string, name: string, health: string, autopilot: boolean, program: string, commit: string, leaderPriority: number, priorityObstacle: string, faults: string[], cas: string[]}} AssessedMember */
 /** @typedef {{hasQuorum: boolean, failureTolerance: number, members: AssessedMember[], activities: string[]}} Assessment */
 
 const ROLES = { LEADER: "Leader", FOLLOWER: "Follower", LEARNER: "Learner" };
@@ -62,7 +62,7 @@ export function membersCard({ members, alarms }, assessment, actionsOf) {
   const rows = members.map((member, index) => {
     const { id, name, endpoint, role, status, problem } = member;
     const assessed = assessment?.members.find((other) => other.id === id);
-    const { autopilot = false, cas = [] } = assessed ?? {};
+    const { autopilot = false, leaderPriority = 0, cas = [] } = assessed ?? {};
     const { tone, label, faults } = healthOf(member, assessment);
     return tr(
       { key: id },
@@ -71,7 +71,12 @@ export function membersCard({ members, alarms }, assessment, actionsOf) {
       td("", badge(tone, label), faults.map((fault) => div("muted small", capitalized(fault)))),
       status
         ? [
-            td("", badge(role === "LEADER" ? "accent" : "", ROLES[role]), autopilot && div("muted small", "Autopilot")),
+            td(
+              "",
+              badge(role === "LEADER" ? "accent" : "", ROLES[role]),
+              autopilot && div("muted small", "Autopilot"),
+              leaderPriority !== 0 && div("muted small nowrap", `Priority ${leaderPriority}`),
+            ),
             td("", status.version, div("muted small nowrap", programOf(status, assessed))),
             td("right", number(status.lag)),
             backend(status),
@@ -89,6 +94,7 @@ export function membersCard({ members, alarms }, assessment, actionsOf) {
     "Members",
     span("muted small", notes.filter(Boolean).join(" · ")),
     assessment?.activities.filter((text) => !shownFaults.some((faults) => text.endsWith(faults))).map((text) => p("card-note", capitalized(text))),
+    assessment?.members.map(({ name, priorityObstacle }) => priorityObstacle !== "" && p("card-note", `Member ${name} is preferred, but does not lead: ${priorityObstacle}`)),
     dataTable(["Member", "Endpoint", "Health", "Role", "Release", ">Raft lag", "Backend", ""], rows),
   );
 }

@@ -37,7 +37,10 @@ public final class ClusterCommands {
                                     "status",
                                     "Shows each member's role, health and lag, and what autopilot is doing",
                                     session -> StatusCommand.run(session),
-                                    Flag.bool("wide", false, "also show each member's program, and Cetera's commit"))
+                                    Flag.bool(
+                                            "wide",
+                                            false,
+                                            "also show each member's program, Cetera's commit, and the leader priorities"))
                             .withDescription("""
                             The exit code is 1 if the cluster has no quorum.
 
