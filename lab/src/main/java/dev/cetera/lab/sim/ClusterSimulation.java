@@ -44,6 +44,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -84,12 +85,16 @@ public final class ClusterSimulation {
     /// In one in this many clusters, every second member lacks the failover extensions, as etcd does.
     private static final int MIXED_FAILOVER_ONE_IN = 7;
 
+    /// Half of the seeds from this one on give their members random priorities. The mutations use lower seeds.
+    static final long FIRST_PRIORITY_SEED = 10_000;
+
     private static final List<String> LEASE_GATES = List.of(
             "LeaseCheckpoint=false", "LeaseCheckpoint=true", "LeaseCheckpoint=true,LeaseCheckpointPersist=true");
 
     private final long seed;
     private final int initialMembers;
     private final boolean lastStartsLate;
+    private final boolean hasPriorities;
     private final Random random;
 
     /// Whether all clocks run without drift, so that only the randomized timeout prevents simultaneous campaigns.
@@ -130,6 +135,7 @@ public final class ClusterSimulation {
         this.initialMembers =
                 members == 3 && Math.floorMod(seed, EVEN_SIZE_ONE_IN) == EVEN_SIZE_ONE_IN - 1 ? 4 : members;
         this.lastStartsLate = initialMembers > 2 && Math.floorMod(seed, LATE_MEMBER_ONE_IN) == 1;
+        this.hasPriorities = hasPriorities(seed);
         this.random = new Random(seed);
         this.trace = new Trace(eventQueue, reader);
         this.releasePlan = new ReleasePlan(seed, hosts, referenceLog, eventQueue, trace);
@@ -178,6 +184,10 @@ public final class ClusterSimulation {
         workload.onSnapshot(finalChecks::checkSnapshot);
         workload.onProgressTimeout(finalChecks::onProgressTimeout);
         simEndpoints.setRootWrapper(workload::asRoot);
+    }
+
+    static boolean hasPriorities(long seed) {
+        return seed >= FIRST_PRIORITY_SEED && Long.bitCount(seed) % 2 == 0;
     }
 
     private static Profile profile(Random random) {
@@ -273,13 +283,17 @@ public final class ClusterSimulation {
         if (v2Clients != null) {
             v2Clients.finish();
         }
-        if (finalPhase == 1) {
+        if (hasPriorities) {
+            // The other scenarios expect the leader to stay where they have put it.
+            new PriorityScenario(finalChecks, eventQueue).run();
+            counts.add("checks", "preferred leaders", 1);
+        } else if (finalPhase == 1) {
             watchAuthProbes.openIdleWatches();
             new QuiescentScenarios(finalChecks, network, new Operators(simEndpoints, eventQueue, trace), eventQueue)
                     .run();
         }
         finalChecks.checkAll();
-        if (finalPhase == 2) {
+        if (finalPhase == 2 && !hasPriorities) {
             new LockScenario(finalChecks, simEndpoints, referenceLog, eventQueue).run();
             new SlowApplyScenario(finalChecks, network, eventQueue).run();
         }
@@ -427,7 +441,13 @@ public final class ClusterSimulation {
                                 "initial-cluster-release",
                                 releasePlan.initialRelease().shortText())
                         .with("auto-upgrade-release", releasePlan.autoUpgrade())
+                        .with("leader-priority", String.valueOf(priority(name)))
                         .with("feature-gates", featureGates(name)));
+    }
+
+    /// Returns one of a few values, so that some members share the highest.
+    private int priority(String name) {
+        return hasPriorities ? new SplittableRandom(31 * seed + name.hashCode()).nextInt(-1, 3) : 0;
     }
 
     /// Members differ in their gates, so that leaders meet checkpoints that they would not have proposed or stored.

@@ -85,6 +85,17 @@ class ClusterSimulationTest {
     }
 
     @Test
+    void clustersWithRandomPrioritiesKeepAllInvariantsAndEndWithAPreferredLeader() {
+        long first = ClusterSimulation.FIRST_PRIORITY_SEED;
+        var sum = DedicatedPool.call(() -> LongStream.range(first, first + SEEDS / 2)
+                .filter(ClusterSimulation::hasPriorities)
+                .parallel()
+                .mapToObj(seed -> ClusterSimulation.run(seed, seed % 3 == 0 ? 5 : 3))
+                .reduce(Report.EMPTY, Report::plus));
+        assertThat(sum.count("checks", "preferred leaders")).isGreaterThan(SEEDS / 8);
+    }
+
+    @Test
     void sameSeedGivesTheSameReport() {
         assertThat(ClusterSimulation.run(5, 3)).isEqualTo(ClusterSimulation.run(5, 3));
     }

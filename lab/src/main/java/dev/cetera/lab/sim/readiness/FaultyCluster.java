@@ -57,7 +57,15 @@ final class FaultyCluster implements Host.Environment, Network.Tap, AutoCloseabl
     private final Random random;
     private final Network network;
 
+    /// By the order in which the members are created. Further members have the default.
+    private final List<Integer> priorities;
+
     FaultyCluster(FaultState state) {
+        this(state, List.of());
+    }
+
+    FaultyCluster(FaultState state, List<Integer> priorities) {
+        this.priorities = priorities;
         this.state = state;
         this.random = new Random(new SplittableRandom(state.seed()).nextLong());
         this.network = new Network(eventQueue, trace, new Random(random.nextLong()), this);
@@ -107,6 +115,7 @@ final class FaultyCluster implements Host.Environment, Network.Tap, AutoCloseabl
                 .collect(Collectors.joining(","));
         // As by default, only the later release has PreVote.
         boolean isLatest = state.seed() % 3 != 0;
+        int priority = hosts.size() < priorities.size() ? priorities.get(hosts.size()) : 0;
         var host = new Host(
                 name,
                 clientUrl -> new MemberConfig(
@@ -128,7 +137,9 @@ final class FaultyCluster implements Host.Environment, Network.Tap, AutoCloseabl
                         Clustering.DEFAULTS.withBeginning(beginning).withPreVote(isLatest),
                         Retention.ALL,
                         ShrinkPolicy.DEFAULTS,
-                        Settings.DEFAULTS.with("initial-cluster-release", isLatest ? "latest" : "3.4")),
+                        Settings.DEFAULTS
+                                .with("initial-cluster-release", isLatest ? "latest" : "3.4")
+                                .with("leader-priority", String.valueOf(priority))),
                 new MemberClock(eventQueue, MemberClock.NOMINAL_RATE + random.nextInt(100)),
                 this,
                 LogView.Listener.NONE,
