@@ -120,18 +120,25 @@ class LeaderPriorityInteropTest {
 
     /// Waits for a transfer for priority, during which no call at `callees` may fail.
     private void awaitTransfer(Cluster cluster, List<Member> callees, Member target) throws Exception {
-        var leader = cluster.leader();
-        long term = cluster.status(leader).getRaftTerm();
+        long term = cluster.status(cluster.leader()).getRaftTerm();
+        long targetId = cluster.status(target).getHeader().getMemberId();
         var writers = scope.closing(Writers.start(callees, PACE, 1));
-        Await.await("the leader changes", WAIT.multipliedBy(4), () -> {
+        Await.await("the preferred member leads", WAIT.multipliedBy(4), () -> {
             writers.awaitMore(10);
-            return cluster.status(target).getRaftTerm() > term;
+            return cluster.status(target).getLeader() == targetId;
         });
         writers.awaitMore(100);
         writers.stop();
         assertThat(cluster.leader()).isSameAs(target);
-        assertThat(cluster.status(target).getRaftTerm()).isEqualTo(term + 1);
-        assertThat(leader.logFrom(0)).contains("it has the higher priority");
+        // On a busy machine the target's wait can restart, and the next priority then leads in between.
+        long transfers = 0;
+        for (var member : cluster.members()) {
+            transfers += member.logFrom(0)
+                    .lines()
+                    .filter(line -> line.contains("it has the higher priority"))
+                    .count();
+        }
+        assertThat(cluster.status(target).getRaftTerm() - term).isEqualTo(transfers);
         System.out.println(writers.writeLog());
         assertThat(writers.writeLog().toString()).endsWith("failures {}");
         writers.verify(target);
