@@ -68,7 +68,7 @@ class FamilyFallbackTest {
         fallback.setAddresses(List.of(slow, broken));
 
         assertThat(connect(slow, SILENT_MILLIS).isSuccess()).isFalse();
-        connect(broken, 0).channel().closeFuture().sync();
+        var unused = connect(broken, 0).channel().closeFuture().sync();
 
         assertThat(connect(slow, SLOW_MILLIS).isSuccess()).isTrue();
     }
