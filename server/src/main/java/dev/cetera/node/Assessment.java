@@ -11,6 +11,7 @@ import java.util.Map;
 /// @param stalledMembers the members that are known to make no entries durable, possibly including this one
 /// @param unreliableMembers the members whose disks it has found too slow or full, possibly including this one
 /// @param successors the voters that could lead next, best first; empty unless this member is the leader
+/// @param expectsBetterSuccessor whether a voter with a higher priority than the first of those may be fit shortly
 /// @param priorityObstacles why each peer with a higher priority does not lead; empty unless this member is the leader
 public record Assessment(
         Probes probes,
@@ -20,6 +21,7 @@ public record Assessment(
         List<Long> stalledMembers,
         List<Long> unreliableMembers,
         List<Long> successors,
+        boolean expectsBetterSuccessor,
         Map<Long, String> priorityObstacles) {
     public static final Assessment HEALTHY = new Assessment(
             new Probes(Verdict.PASS, Verdict.PASS, Verdict.PASS, false, false),
@@ -29,6 +31,7 @@ public record Assessment(
             List.of(),
             List.of(),
             List.of(),
+            false,
             Map.of());
 
     /// The result of one check, from best to worst.

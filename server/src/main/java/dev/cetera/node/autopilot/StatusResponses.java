@@ -2,7 +2,6 @@ package dev.cetera.node.autopilot;
 
 import dev.cetera.api.ceterapb.ClientCertificates;
 import dev.cetera.api.ceterapb.ClusterStatusResponse;
-import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.api.ceterapb.MemberStatus;
 import dev.cetera.node.certificate.CertificateRecords;
 
@@ -53,10 +52,7 @@ final class StatusResponses {
         } else if (leaderReport.hasLeaderPriority()) {
             return leaderReport.getPriorityObstaclesOrDefault(observed.id(), "");
         }
-        int lowest = Observation.reports(cluster.members())
-                .mapToInt(MemberReport::getLeaderPriority)
-                .reduce(0, Math::min);
-        return report != null && report.getLeaderPriority() > lowest
+        return report != null && report.getLeaderPriority() > 0
                 ? "the leader ignores priorities, because it runs etcd or an older build, or has failover turned off"
                 : "";
     }

@@ -16,7 +16,6 @@ import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.Message;
 import dev.cetera.raft.Raft;
 import java.util.List;
-import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -241,9 +240,9 @@ public final class Failover {
         if (!hasUnequalPriorities) {
             return new HealthReport.Candidacy(priority, isStopping, List.of());
         }
-        var heard = monitor.links.heard();
         var unlinked = monitor.links.peers().stream()
-                .filter(id -> !heard.contains(id) && transport.activeSince(id).isEmpty())
+                .filter(id -> !transport.receivesFrom(id))
+                .limit(HealthReport.MAX_PEERS - monitor.links.heard().size())
                 .toList();
         return new HealthReport.Candidacy(priority, isStopping, unlinked);
     }
@@ -295,9 +294,7 @@ public final class Failover {
     private void publish(Raft raft) {
         var before = health.current().faults();
         var assessment = monitor.assess(
-                raft,
-                availability.state() == State.NO_QUORUM && availability.isRedirecting(),
-                priorityPolicy == null ? Map.of() : priorityPolicy.obstacles());
+                raft, availability.state() == State.NO_QUORUM && availability.isRedirecting(), priorityPolicy);
         health.publish(assessment);
         metrics.slowDisk.set(monitor.hasSlowDisk() ? 1 : 0);
         metrics.stalled.set(assessment.hasStalledDisk() ? 1 : 0);

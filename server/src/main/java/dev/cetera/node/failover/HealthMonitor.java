@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Judges a member's health from its links, its disks and raft's progress. No other class does: they read the
 /// [Assessment]. It also runs with failover turned off, and then has no reports of peers.
@@ -220,8 +221,8 @@ final class HealthMonitor {
     /// Returns the assessment.
     ///
     /// @param isCutOff whether the member redirects its clients for lack of a leader
-    /// @param priorityObstacles see [Assessment#priorityObstacles]
-    Assessment assess(Raft raft, boolean isCutOff, Map<Long, String> priorityObstacles) {
+    /// @param priorities null if all priorities have been equal
+    Assessment assess(Raft raft, boolean isCutOff, @Nullable PriorityPolicy priorities) {
         var stalled = stalledMembers();
         var unreliable = unreliableMembers();
         var cutLinks = links.peers().stream().filter(links::isCut).toList();
@@ -248,6 +249,7 @@ final class HealthMonitor {
                 links.cutLearners());
         var disks =
                 new HealthRules.Disks(backend.commitTicks(), backend.stalledTicks(), entryWaitTicks(), reliability());
+        List<Long> ranking = raft.status().role() == Role.LEADER ? successors.ranking(raft) : List.of();
         return new Assessment(
                 HealthRules.judge(disks, cluster, thresholds),
                 hasStalledDisk(),
@@ -255,8 +257,9 @@ final class HealthMonitor {
                 cutLinks,
                 stalled,
                 unreliable,
-                raft.status().role() == Role.LEADER ? successors.ranking(raft) : List.of(),
-                priorityObstacles);
+                ranking,
+                priorities != null && priorities.expectsBetterSuccessor(ranking),
+                priorities == null ? Map.of() : priorities.obstacles());
     }
 
     /// Returns the report for the peers.

@@ -38,11 +38,11 @@ record HealthReport(
     ///
     /// @param priority its `--leader-priority`
     /// @param isStopping whether it has begun to stop; encoded among the flags
-    /// @param unlinked the peers that it neither hears nor has a connection to. Only this shows its links to etcd
-    ///     members, which are silent towards a follower. Empty while all priorities are equal.
+    /// @param unlinked the peers to whose URLs it has no connection. Only this shows its links to etcd members,
+    ///     which are silent towards a follower. Empty while all priorities are equal.
     record Candidacy(int priority, boolean isStopping, List<Long> unlinked) {}
 
-    /// The number of peers whose IDs fit a message three times. No peer is both heard and unlinked.
+    /// The number of peers whose IDs fit a message three times. The heard and the unlinked peers share one third.
     static final int MAX_PEERS = 40;
 
     private static final int SERVING = 1;

@@ -10,8 +10,10 @@ import dev.cetera.raft.Role;
 import dev.cetera.version.Version;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -39,6 +41,10 @@ final class PriorityPolicy {
 
         /// The consecutive ticks without a fault, and with a priority above the leader's.
         long fitTicks;
+
+        /// The fault that last restarted its wait, or null.
+        @Nullable
+        String lastFault;
 
         /// The consecutive ticks for which it has lacked a link that the leader has.
         long unlinkedTicks;
@@ -136,18 +142,24 @@ final class PriorityPolicy {
             candidate.sampleIndex = raft.lastIndex();
             candidate.sampleTicks = 0;
         }
-        candidate.fault = findFault(id, candidate);
+        candidate.fault = findFault(raft.status().id(), id, candidate);
+        if (candidate.fault != null && candidate.fitTicks > 0) {
+            candidate.lastFault = candidate.fault;
+        }
         candidate.fitTicks = candidate.fault == null && priority > ownPriority ? candidate.fitTicks + 1 : 0;
     }
 
-    private @Nullable String findFault(long id, Candidate candidate) {
+    private @Nullable String findFault(long self, long id, Candidate candidate) {
         var report = links.report(id);
         var candidacy = report == null ? null : report.candidacy();
         if (report == null || candidacy == null) {
             return "the leader receives no reports from it";
         }
-        var missingLink = missingLink(id, report, candidacy);
-        candidate.unlinkedTicks = missingLink.isPresent() ? candidate.unlinkedTicks + 1 : 0;
+        var linkFault = missingLink(id, report, candidacy)
+                .map(other -> "it has no link to member " + MemberId.text(other))
+                .or(() -> failingCaller(self, id)
+                        .map(other -> "member " + MemberId.text(other) + " cannot connect to its peer URL"));
+        candidate.unlinkedTicks = linkFault.isPresent() ? candidate.unlinkedTicks + 1 : 0;
         if (!conf.voters().contains(id)) {
             return "it is a learner";
         } else if (candidacy.isStopping()) {
@@ -158,7 +170,7 @@ final class PriorityPolicy {
             return "its disk is too slow or full";
         } else if (candidate.unlinkedTicks > thresholds.settle()) {
             // The links also differ for a moment whenever a third member starts or stops.
-            return "it has no link to member " + MemberId.text(missingLink.orElseThrow());
+            return linkFault.orElseThrow();
         } else if (!report.canLead()) {
             return "it is starting, behind, diverged or on a slow disk";
         }
@@ -166,15 +178,30 @@ final class PriorityPolicy {
     }
 
     /// Returns a member that the leader reaches and the peer does not.
-    private OptionalLong missingLink(long id, HealthReport report, Candidacy candidacy) {
+    private Optional<Long> missingLink(long id, HealthReport report, Candidacy candidacy) {
         var connected = links.connected();
         return links.peers().stream()
                 .filter(other -> other != id)
                 .filter(other -> connected.contains(other)
                         ? !report.connected().contains(other)
-                        : candidacy.unlinked().contains(other)
-                                && transport.activeSince(other).isPresent())
-                .mapToLong(Long::longValue)
+                        : candidacy.unlinked().contains(other) && transport.receivesFrom(other))
+                .findFirst();
+    }
+
+    /// Returns a member that cannot connect to the peer, but is this leader or can connect to it. Raft's messages pass
+    /// on the peer's own connections, but a follower must connect to its leader to renew a lease.
+    private Optional<Long> failingCaller(long self, long id) {
+        if (!transport.receivesFrom(id)) {
+            return Optional.of(self);
+        }
+        return links.reports().entrySet().stream()
+                .filter(entry -> {
+                    var candidacy = entry.getValue().candidacy();
+                    return candidacy != null
+                            && candidacy.unlinked().contains(id)
+                            && !candidacy.unlinked().contains(self);
+                })
+                .map(Map.Entry::getKey)
                 .findFirst();
     }
 
@@ -190,10 +217,7 @@ final class PriorityPolicy {
     /// The lowest priority is not preferred, so equal priorities leave the ranking as it is. The target of a failed
     /// transfer comes last, so that a handover for a fault does not fail in the same way.
     private Map<Long, Integer> preferences() {
-        int lowest = candidates.keySet().stream()
-                .filter(id -> conf.voters().contains(id) && links.report(id) != null)
-                .mapToInt(this::priorityOf)
-                .reduce(ownPriority, Math::min);
+        int lowest = lowestPriority();
         var preferences = new HashMap<Long, Integer>();
         candidates.forEach((id, candidate) -> {
             if (candidate.wasTried) {
@@ -205,8 +229,36 @@ final class PriorityPolicy {
         return preferences;
     }
 
+    private int lowestPriority() {
+        return candidates.keySet().stream()
+                .filter(id -> conf.voters().contains(id) && links.report(id) != null)
+                .mapToInt(this::priorityOf)
+                .reduce(ownPriority, Math::min);
+    }
+
     int priorityOf(long id) {
         return Objects.requireNonNull(candidates.get(id)).priority;
+    }
+
+    /// Returns whether a running voter has a higher priority than the best successor, and may be able to take over
+    /// shortly. A member that has just started is ready an election timeout before it is fit.
+    boolean expectsBetterSuccessor(List<Long> ranking) {
+        if (ranking.isEmpty()) {
+            return false;
+        }
+        var best = candidates.get(ranking.getFirst());
+        int bestPriority = best == null ? lowestPriority() : best.priority;
+        return ranking.stream().anyMatch(id -> {
+            var candidate = candidates.get(id);
+            var report = links.report(id);
+            return candidate != null
+                    && candidate.priority > bestPriority
+                    && !candidate.wasTried
+                    && report != null
+                    && !report.isUnreliable()
+                    && report.candidacy() != null
+                    && !report.candidacy().isStopping();
+        });
     }
 
     /// Returns the voter to yield to now, if any, and starts its wait again in case the transfer fails.
@@ -244,7 +296,8 @@ final class PriorityPolicy {
             return candidate.fault;
         } else if (candidate.fitTicks < waitTicks) {
             return (candidate.wasTried ? "a transfer to it has not succeeded, and " : "") + "it has been fit for "
-                    + seconds(candidate.fitTicks) + " of " + seconds(waitTicks) + " s";
+                    + seconds(candidate.fitTicks) + " of " + seconds(waitTicks) + " s"
+                    + (candidate.lastFault == null ? "" : " (last fault: " + candidate.lastFault + ")");
         } else if (delayTicks > 0) {
             return delayReason;
         }

@@ -70,6 +70,18 @@ public final class LeadershipHandover {
         hasRun = true;
     }
 
+    /// Gives a voter with a higher priority than the best successor's the time to become fit, unless this leader has a
+    /// fault. The member serves meanwhile.
+    public void awaitPreferredSuccessor(long limitNanos) throws InterruptedException {
+        long endNanos = time.nanos() + limitNanos;
+        while (!hasRun
+                && state.health().current().expectsBetterSuccessor()
+                && state.health().current().faults().isEmpty()
+                && time.nanos() - endNanos < 0) {
+            Thread.sleep(POLL_MILLIS);
+        }
+    }
+
     /// Keeps the quorum of two voters while clients have open streams, for at most the timeout. They can then renew
     /// their leases between the two outages of a rolling restart. etcd waits as long for open streams.
     public void lingerForQuorum(BooleanSupplier hasStreams) throws InterruptedException {

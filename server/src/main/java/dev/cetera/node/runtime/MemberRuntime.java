@@ -52,11 +52,16 @@ public final class MemberRuntime implements AutoCloseable {
     /// How long clients of a new member wait for its promotion, because a learner refuses nearly all calls.
     private static final long PROMOTION_MILLIS = 5_000;
 
+    /// The election timeouts for which a stopping leader waits for a preferred member. One that has just started needs
+    /// one of them to become fit.
+    private static final int SUCCESSOR_WAIT_ELECTIONS = 2;
+
     private static final Log LOG = Log.of("etcdserver");
 
     private final Engine engine;
     private final LocalNode localNode;
     private final LeadershipHandover leadershipHandover;
+    private final long successorWaitNanos;
     private final Scheduler scheduler;
     private final WorkerPools workers;
     private final CompletableFuture<Void> published;
@@ -132,6 +137,7 @@ public final class MemberRuntime implements AutoCloseable {
                 baseEnvironment.transport(),
                 baseEnvironment.time(),
                 config.requestTimeoutNanos());
+        this.successorWaitNanos = SUCCESSOR_WAIT_ELECTIONS * config.electionNanos();
     }
 
     private void run(MemberConfig config, CorruptionCheck corruptionCheck, MembershipCheck membershipCheck) {
@@ -220,9 +226,10 @@ public final class MemberRuntime implements AutoCloseable {
     }
 
     /// Transfers leadership if this member is the leader and another can take over. Call it before [#close], while
-    /// peers are still reachable. Blocks for at most the request timeout.
+    /// peers are still reachable. Blocks for at most the request timeout and [#SUCCESSOR_WAIT_ELECTIONS].
     public void transferLeadership() throws InterruptedException {
         engine.failover().onStopping();
+        leadershipHandover.awaitPreferredSuccessor(successorWaitNanos);
         leadershipHandover.run();
     }
 

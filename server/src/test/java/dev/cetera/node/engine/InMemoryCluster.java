@@ -267,7 +267,7 @@ public final class InMemoryCluster implements AutoCloseable {
         @Override
         public boolean receivesFrom(long member) {
             var other = byId(member);
-            return other != null && isLinkOpen.test(new Link(other, from));
+            return other != null && isLinkOpen.test(new Link(other, from)) && canConnect.test(new Link(from, other));
         }
 
         @Override
@@ -329,6 +329,9 @@ public final class InMemoryCluster implements AutoCloseable {
 
     /// Selects the links that deliver messages.
     private Predicate<Link> isLinkOpen = _ -> true;
+
+    /// Whether a member can connect to another's peer URL. If not, messages still pass on the other's connections.
+    Predicate<Link> canConnect = _ -> true;
 
     /// Maps each message to those that are delivered in its place, possibly none.
     public UnaryOperator<List<dev.cetera.raft.Message>> messageFilter = messages -> messages;

@@ -93,7 +93,7 @@ class LeaderPriorityTest {
             cluster.advanceTime(800);
             last.paused = false;
             assertLeaderStays(WAIT_MILLIS - 2000);
-            assertThat(obstacle(last.id())).matches("it has been fit for 59\\d of 600 s");
+            assertThat(obstacle(last.id())).matches("it has been fit for 59\\d of 600 s.*");
             cluster.advanceTime(5000);
             assertThat(cluster.leader()).isSameAs(last);
             assertThat(term()).isEqualTo(term + 1);
@@ -168,6 +168,52 @@ class LeaderPriorityTest {
         cluster.allowLinks(link -> !Set.of(other, last).containsAll(List.of(link.from(), link.to())));
         assertLeaderStays(WAIT_MILLIS + 5000);
         assertThat(obstacle(last.id())).isEqualTo("it has no link to member " + Long.toHexString(otherId));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aMemberThatAnotherCannotConnectToIsNotPreferred(int caller) throws Exception {
+        var failing = new InMemoryCluster.Link(members.get(caller), last);
+        cluster.canConnect = link -> !link.equals(failing);
+        assertLeaderStays(WAIT_MILLIS + 5000);
+        var fault = "member " + Long.toHexString(failing.from().id()) + " cannot connect to its peer URL";
+        assertThat(obstacle(last.id())).isEqualTo(fault);
+
+        cluster.canConnect = _ -> true;
+        cluster.advanceTime(5000);
+        assertThat(obstacle(last.id())).endsWith(" of 600 s (last fault: " + fault + ")");
+        cluster.advanceTime(WAIT_MILLIS);
+        assertThat(cluster.leader()).isSameAs(last);
+    }
+
+    @Test
+    void aMemberThatCanConnectToNoOtherDelaysNoTransfer() throws Exception {
+        cluster.canConnect = link -> link.from() != members.get(1);
+        cluster.advanceTime(WAIT_MILLIS + 5000);
+        assertThat(cluster.leader()).isSameAs(last);
+    }
+
+    @Test
+    void aBetterSuccessorIsExpectedOnlyBetweenItsStartAndItsFitness() throws Exception {
+        start(0, -1, 1);
+        assertThat(expectsBetterSuccessor()).isFalse();
+        last.kill();
+        cluster.advanceTime(5000);
+        assertThat(expectsBetterSuccessor()).isFalse();
+
+        last.start();
+        int expectingTicks = 0;
+        for (int tick = 0; tick < 50; tick++) {
+            cluster.advanceTime(100);
+            expectingTicks += expectsBetterSuccessor() ? 1 : 0;
+        }
+        assertThat(expectingTicks).isBetween(1, 20);
+        assertThat(expectsBetterSuccessor()).isFalse();
+        assertThat(successors()).startsWith(last.id());
+    }
+
+    private boolean expectsBetterSuccessor() {
+        return first.state().health().current().expectsBetterSuccessor();
     }
 
     @Test

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/// `--leader-priority` on real processes. Each test lasts for the wait of 600 election timeouts, which is five minutes
+/// `--leader-priority` on real processes. A transfer follows the wait of 600 election timeouts, which is five minutes
 /// here. The property `cetera.earlier` adds a member of an earlier build, given as the path of its program.
 @Tag("release")
 @Timeout(1800)
@@ -81,10 +81,6 @@ class LeaderPriorityInteropTest {
                 }
                 return true;
             });
-            // A member that has just started is fit only after an election timeout.
-            var writers = scope.closing(Writers.start(cluster.members(), PACE, 2));
-            writers.awaitMore(100);
-            writers.stop();
             var _ = member.terminate();
             assertThat(cluster.leader()).isNotSameAs(distant);
             member.start(member.program());
@@ -95,7 +91,7 @@ class LeaderPriorityInteropTest {
 
     @Test
     void prioritiesActAmongTheMembersThatHaveThem() throws Exception {
-        var programs = new ArrayList<>(List.of(cetera(0), cetera(-1), Program.etcd("3.7")));
+        var programs = new ArrayList<>(List.of(cetera(1), cetera(0), Program.etcd("3.7")));
         var earlier = System.getProperty("cetera.earlier");
         if (earlier != null) {
             programs.add(Program.named(earlier).withFlags(RELEASE));
@@ -116,6 +112,26 @@ class LeaderPriorityInteropTest {
 
         System.out.println(wideStatus(preferred));
         cluster.awaitConvergence();
+    }
+
+    @Test
+    void aMemberWithAWrongPeerUrlIsNotPreferred() throws Exception {
+        var cluster = scope.closing(Cluster.of(scope.directory(), 3, ELECTION_TIMEOUT))
+                .start(List.of(cetera(1), cetera(0), cetera(0)));
+        var preferred = cluster.member(0);
+        var leader = cluster.member(1);
+        cluster.moveLeader(leader);
+        var id = Long.toHexString(cluster.idOf(preferred, leader));
+        var unusedUrl = Member.create(scope.directory(), "unused").peerUrl();
+        Ceteractl.forMember(leader).runOk("member update " + id + " --peer-urls=" + unusedUrl);
+        cluster.awaitConvergence();
+        // Established streams outlive the change.
+        var _ = preferred.terminate();
+        preferred.start(preferred.program());
+
+        cluster.eventually(
+                "the status names the URL as the reason",
+                () -> wideStatus(leader).lines().anyMatch(line -> line.endsWith("cannot connect to its peer URL")));
     }
 
     /// Waits for a transfer for priority, during which no call at `callees` may fail.
