@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// Makes the JVM prefer the Amazon Corretto Crypto Provider (ACCP) for the algorithms of a [Scope]. The JDK's
 /// arithmetic is slow until C2 has compiled it, and ACCP's is native code. The TLS protocol, the validation of
 /// certificates and all other algorithms remain the JDK's. That includes ECDH, because ACCP cannot return its secret
-/// in the form that the TLS of JDK 27 requests. `docs/performance.md` has the measurements.
+/// in the form that the TLS of JDK 27 requests. `docs/design/networking.md` has the savings.
 ///
 /// Providers belong to the whole JVM, so only Cetera's own programs call this class, and never an embedded member or
 /// the client. Thread-safe.
