@@ -6,8 +6,6 @@ import dev.cetera.client.Maintenance;
 import dev.cetera.console.service.ConsoleException.Problem;
 import dev.cetera.console.service.Members.ProbedMember;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,15 +17,11 @@ import org.jspecify.annotations.Nullable;
 /// Samples the members' status, alarms and metrics, and keeps the recent samples for the charts. It samples only when
 /// it is called. Not thread-safe; see [Cached].
 public final class ClusterMonitor {
-    private static final Duration CHART_SPAN = Duration.ofMinutes(5);
-    private static final int MAX_POINTS = 300;
-
     private final Client client;
     private final Members members;
     private final MetricsClient metrics;
     private final Duration timeout;
-    private final ArrayDeque<Point> points = new ArrayDeque<>();
-    private Map<String, MetricsSample> previousSamples = Map.of();
+    private final ChartHistory history = new ChartHistory();
 
     /// A member's role in raft.
     public enum Role {
@@ -74,7 +68,7 @@ public final class ClusterMonitor {
             double leaderChanges,
             double roundTrip) {}
 
-    /// The readings of all members at one time, by member ID.
+    /// The readings of all members at one time, by member ID. A point without readings is a gap.
     public record Point(long millis, Map<String, Reading> readings) {}
 
     /// The state of the cluster.
@@ -93,10 +87,12 @@ public final class ClusterMonitor {
 
     /// Takes a sample.
     public Overview sample() {
+        long startMillis = System.currentTimeMillis();
         var alarms = client.maintenance().within(timeout).async().alarms();
         var locatedMembers = members.probeAll();
         var samples = fetchMetrics(locatedMembers);
-        addPoint(locatedMembers, samples);
+        var roundTrips = new HashMap<String, Double>();
+        locatedMembers.forEach(member -> roundTrips.put(id(member), member.probe().seconds()));
         long commitIndex = locatedMembers.stream()
                 .map(locatedMember -> locatedMember.probe().status())
                 .filter(Objects::nonNull)
@@ -104,6 +100,7 @@ public final class ClusterMonitor {
                 .max()
                 .orElse(0);
         var activeAlarms = resultOrNull(alarms);
+        history.add(startMillis, System.currentTimeMillis(), samples, roundTrips);
         return new Overview(
                 locatedMembers.stream()
                         .map(locatedMember -> member(locatedMember, commitIndex, samples.get(id(locatedMember))))
@@ -113,7 +110,7 @@ public final class ClusterMonitor {
                         : activeAlarms.alarms().stream()
                                 .map(alarm -> new Alarm(Long.toHexString(alarm.memberId()), alarm.kind()))
                                 .toList(),
-                new ArrayList<>(points),
+                history.points(),
                 samples.values().stream().anyMatch(MetricsSample::hasLatency));
     }
 
@@ -133,30 +130,6 @@ public final class ClusterMonitor {
             }
         });
         return samples;
-    }
-
-    private void addPoint(List<ProbedMember> locatedMembers, Map<String, MetricsSample> samples) {
-        var readings = new HashMap<String, Reading>();
-        for (var locatedMember : locatedMembers) {
-            var sample = samples.get(id(locatedMember));
-            if (sample != null) {
-                var rates = sample.since(previousSamples.get(id(locatedMember)));
-                readings.put(
-                        id(locatedMember),
-                        new Reading(
-                                rates.requestsPerSecond(),
-                                rates.latencySeconds(),
-                                rates.fsyncSeconds(),
-                                sample.leaderChanges(),
-                                locatedMember.probe().seconds()));
-            }
-        }
-        previousSamples = samples;
-        long now = System.currentTimeMillis();
-        points.add(new Point(now, readings));
-        while (points.size() > MAX_POINTS || points.getFirst().millis() < now - CHART_SPAN.toMillis()) {
-            points.removeFirst();
-        }
     }
 
     private static Member member(ProbedMember locatedMember, long commitIndex, @Nullable MetricsSample sample) {
