@@ -73,7 +73,7 @@ export function Chart(props) {
   useLayoutEffect(() => plot.current?.setData([times, ...series.map(({ values }) => values)]));
   const legend = series.map(({ name, values }, index) => {
     const latest = values.at(-1) ?? null;
-    const swatch = span({ class: "dot", style: { background: seriesColor(index) } });
+    const swatch = span({ class: "swatch", style: { background: seriesColor(index) } });
     return span("", swatch, name, span("reading", latest === null ? "–" : format(latest)));
   });
   return div("chart", div({ ref: host, class: "plot" }), div("legend", legend));

@@ -1,6 +1,6 @@
 // The Members card of the Cluster view: what each member reports, and how the cluster assesses it.
 import { code, div, p, span, td, tr } from "../dom.js";
-import { bytes, number, seriesColor } from "../format.js";
+import { bytes, number } from "../format.js";
 import { badge, card, dataTable, meter } from "../widgets.js";
 
 /** @typedef {import("./cluster.js").Member} Member */
@@ -48,7 +48,8 @@ function backend({ dbSize, dbSizeInUse, quota }) {
   const used = quota ? dbSize / quota : 0;
   return td(
     "backend",
-    div("", bytes(dbSize), quota > 0 && span("muted", ` of ${bytes(quota)}`), dbSizeInUse > 0 && span("muted in-use", `${bytes(dbSizeInUse)} in use`)),
+    div("", bytes(dbSize), quota > 0 && span("muted", ` of ${bytes(quota)}`)),
+    dbSizeInUse > 0 && div("muted small", `${bytes(dbSizeInUse)} in use`),
     quota > 0 && meter(used, used > 0.9 ? "bad" : used > 0.75 ? "warn" : ""),
   );
 }
@@ -59,16 +60,16 @@ function backend({ dbSize, dbSizeInUse, quota }) {
  * @param {(member: Member) => import("../dom.js").Children} actionsOf
  */
 export function membersCard({ members, alarms }, assessment, actionsOf) {
-  const rows = members.map((member, index) => {
+  const rows = members.map((member) => {
     const { id, name, endpoint, role, status, problem } = member;
     const assessed = assessment?.members.find((other) => other.id === id);
     const { autopilot = false, leaderPriority = 0, cas = [] } = assessed ?? {};
     const { tone, label, faults } = healthOf(member, assessment);
     return tr(
       { key: id },
-      td("", div("strong", span({ class: "dot", style: { background: seriesColor(index) } }), name || "(not started)"), code("muted small", id)),
-      td("", code("", endpoint), cas.map((ca, position) => div("muted small", `${position ? "Also trusts" : "Uses"} CA ${ca}`))),
-      td("", badge(tone, label), faults.map((fault) => div("muted small", capitalized(fault)))),
+      td("member", div("strong", name || "(not started)"), code("muted small nowrap", id)),
+      td("endpoint", code("", endpoint), cas.map((ca, position) => div("muted small", `${position ? "Also trusts" : "Uses"} CA ${ca}`))),
+      td("health", badge(tone || "good", label), faults.map((fault) => div("muted small", capitalized(fault)))),
       status
         ? [
             td(
@@ -77,12 +78,12 @@ export function membersCard({ members, alarms }, assessment, actionsOf) {
               autopilot && div("muted small", "Autopilot"),
               leaderPriority !== 0 && div("muted small nowrap", `Priority ${leaderPriority}`),
             ),
-            td("", status.version, div("muted small nowrap", programOf(status, assessed))),
+            td("", status.version, div("muted small", programOf(status, assessed))),
             td("right", number(status.lag)),
             backend(status),
-            td("right nowrap", actionsOf(member)),
+            td("", div("member-actions", actionsOf(member))),
           ]
-        : td({ class: "muted", colSpan: 5 }, problem?.message),
+        : td({ class: "muted problem", colSpan: 5 }, problem?.message),
     );
   });
   const notes = [
