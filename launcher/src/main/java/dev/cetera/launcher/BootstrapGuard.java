@@ -5,6 +5,7 @@ import dev.cetera.config.Config;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.embed.Standalone;
+import dev.cetera.node.join.BootstrapPermission;
 import dev.cetera.version.Product;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -47,19 +48,20 @@ record BootstrapGuard(String ignoredConfigFile, boolean checksHost, boolean isUn
                 Path.of("/"));
     }
 
-    /// Returns why the member must not bootstrap a cluster, with the remedy. Empty if it may, or if it restarts
-    /// or has the state `existing`.
-    String refusal(Config config) {
+    /// Decides whether the member may bootstrap a cluster. One that restarts or has the state `existing` is never
+    /// refused.
+    BootstrapPermission check(Config config) {
         if ((ignoredConfigFile.isEmpty() && !checksHost && !isUnderDropIn)
                 || config.clustering().beginning() == Clustering.Beginning.JOIN
                 || !Standalone.isNew(config)) {
-            return "";
+            return new BootstrapPermission.Allowed();
         }
         return checkConfigFile()
                 .or(() -> checkDropIn(config))
                 .or(() -> checkHost(config))
-                .map(reason -> Product.BOOTSTRAP_REFUSAL + ": " + reason)
-                .orElse("");
+                .<BootstrapPermission>map(
+                        reason -> new BootstrapPermission.Refused(Product.BOOTSTRAP_REFUSAL + ": " + reason))
+                .orElseGet(BootstrapPermission.Allowed::new);
     }
 
     /// A unit that ran etcd has data. If it finds none, a disk is missing or was emptied.

@@ -22,6 +22,7 @@ import dev.cetera.logs.Log;
 import dev.cetera.logs.Logs;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.RemovedException;
+import dev.cetera.node.join.BootstrapPermission;
 import dev.cetera.node.spi.CatchUpProgress;
 import dev.cetera.tls.ServerNames;
 import dev.cetera.version.Product;
@@ -62,8 +63,8 @@ public final class Main {
     /// Whether a member is being opened. Read by the signal handler.
     private volatile boolean isOpeningMember;
 
-    /// See [BootstrapGuard#refusal].
-    private String bootstrapRefusal = "";
+    /// See [BootstrapGuard#check].
+    private BootstrapPermission bootstrapPermission = new BootstrapPermission.Allowed();
 
     Main() {
         this(new CatchUpProgress(TimeSource.system()));
@@ -149,12 +150,12 @@ public final class Main {
             case Outcome.Dev dev -> DevCluster.run(dev, out, err);
             case Outcome.Run(var config, var notes, var ignoredConfigFile) -> {
                 Logs.bufferUntilInstalled();
-                bootstrapRefusal =
-                        BootstrapGuard.of(ignoredConfigFile, environment).refusal(config);
+                bootstrapPermission =
+                        BootstrapGuard.of(ignoredConfigFile, environment).check(config);
                 try (var sockets = new ClientSockets(config)) {
                     // First of all, because each refused connection lengthens a client's backoff. A start that
                     // will be refused must not take the port from the process that has the data.
-                    if (bootstrapRefusal.isEmpty()) {
+                    if (bootstrapPermission instanceof BootstrapPermission.Allowed) {
                         sockets.tryListen();
                     }
                     yield serve(config, sockets, notes, systemd);
@@ -194,11 +195,12 @@ public final class Main {
                 return serveProxy(config, sockets, systemd);
             }
             // With autopilot, the member may still find a cluster to join.
-            if (!bootstrapRefusal.isEmpty() && !config.settings().get(MemberSetting.AUTOPILOT)) {
+            if (bootstrapPermission instanceof BootstrapPermission.Refused(var message)
+                    && !config.settings().get(MemberSetting.AUTOPILOT)) {
                 if (logSetup.writesOnlyToFiles()) {
-                    err.println(bootstrapRefusal); // for the journal of a unit
+                    err.println(message); // for the journal of a unit
                 }
-                throw new IOException(bootstrapRefusal);
+                throw new IOException(message);
             }
             // Before the signal handlers are installed, so that a signal ends the wait for other members.
             var discovered = Standalone.discover(config, sockets);
@@ -271,7 +273,7 @@ public final class Main {
                     logs::setLevel,
                     cause -> exitFuture.complete(exitCode(config, cause)),
                     signalExitCode::isDone,
-                    bootstrapRefusal);
+                    bootstrapPermission);
         } catch (IOException | RuntimeException e) {
             stopExtending.run();
             if (e instanceof InterruptedIOException && signalExitCode.isDone()) {
@@ -348,7 +350,7 @@ public final class Main {
                 + " MiB; CETERA_JAVA_OPTS=-Xmx... sets another");
         if (isNew
                 && !isJoining
-                && bootstrapRefusal.isEmpty()
+                && bootstrapPermission instanceof BootstrapPermission.Allowed
                 && release.equals(Releases.DEFAULT)
                 && !config.settings().isSet(MemberSetting.INITIAL_CLUSTER_RELEASE)
                 && config.settings().get(MemberSetting.PROXY).equals("off")) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.config.CommandLine;
 import dev.cetera.config.Config;
+import dev.cetera.node.join.BootstrapPermission;
 import dev.cetera.testkit.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class BootstrapGuardTest {
     private static final String REFUSAL = "refusing to bootstrap an empty cluster";
+    private static final BootstrapPermission ALLOWED = new BootstrapPermission.Allowed();
     private static final String OWN_DIR = "var/lib/cetera/default";
     private static final Map<String, String> DROP_IN = Map.of("CETERA_PROGRAM", "etcd", "CETERA_DROP_IN", "true");
 
@@ -36,41 +38,46 @@ final class BootstrapGuardTest {
                 .toArray(String[]::new));
     }
 
-    private String refusalWithFile(String text, String... flags) throws IOException {
-        var file = write("etcd.yml", text.replace("ROOT", root.toString()));
-        return new BootstrapGuard(file.toString(), false, false, root).refusal(config(flags));
+    private static String refusal(BootstrapPermission permission) {
+        assertThat(permission).isInstanceOf(BootstrapPermission.Refused.class);
+        return ((BootstrapPermission.Refused) permission).message();
     }
 
-    private String refusalOfService(String... flags) {
-        return new BootstrapGuard("", true, false, root).refusal(config(flags));
+    private BootstrapPermission checkWithFile(String text, String... flags) throws IOException {
+        var file = write("etcd.yml", text.replace("ROOT", root.toString()));
+        return new BootstrapGuard(file.toString(), false, false, root).check(config(flags));
+    }
+
+    private BootstrapPermission checkService(String... flags) {
+        return new BootstrapGuard("", true, false, root).check(config(flags));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"data/member/wal/0.wal", "data/member/snap/db", "wal/0.wal"})
     void aMemberOfTheIgnoredFilePreventsOnlyABootstrap(String memberFile) throws IOException {
         var text = "data-dir: ROOT/data\nwal-dir: ROOT/wal\n";
-        assertThat(refusalWithFile(text)).isEmpty();
+        assertThat(checkWithFile(text)).isEqualTo(ALLOWED);
 
         write(memberFile, "");
 
-        assertThat(refusalWithFile(text))
+        assertThat(refusal(checkWithFile(text)))
                 .contains(REFUSAL, "holds a member", "--config-file=" + root.resolve("etcd.yml"));
-        assertThat(refusalWithFile(text, "--initial-cluster-state=existing")).isEmpty();
+        assertThat(checkWithFile(text, "--initial-cluster-state=existing")).isEqualTo(ALLOWED);
         write(OWN_DIR + "/member/wal/0.wal", "");
-        assertThat(refusalWithFile(text)).isEmpty();
+        assertThat(checkWithFile(text)).isEqualTo(ALLOWED);
     }
 
     @Test
     void anIgnoredFileThatCannotBeCheckedPreventsABootstrapUnlessItIsMissing() throws IOException {
-        assertThat(refusalWithFile("name: s1")).contains(REFUSAL, "no absolute data-dir");
-        assertThat(refusalWithFile("data-dir: data")).contains(REFUSAL, "no absolute data-dir");
-        assertThat(refusalWithFile("data-dir: [")).contains(REFUSAL, "its file cannot be read");
-        assertThat(refusalWithFile("data-dir: ROOT/etcd.yml"))
+        assertThat(refusal(checkWithFile("name: s1"))).contains(REFUSAL, "no absolute data-dir");
+        assertThat(refusal(checkWithFile("data-dir: data"))).contains(REFUSAL, "no absolute data-dir");
+        assertThat(refusal(checkWithFile("data-dir: ["))).contains(REFUSAL, "its file cannot be read");
+        assertThat(refusal(checkWithFile("data-dir: ROOT/etcd.yml")))
                 .contains(REFUSAL, "directory of its file cannot be read");
-        assertThat(new BootstrapGuard(root.toString(), false, false, root).refusal(config()))
+        assertThat(refusal(new BootstrapGuard(root.toString(), false, false, root).check(config())))
                 .contains(REFUSAL, "is a directory");
-        assertThat(new BootstrapGuard(root + "/missing.yml", false, false, root).refusal(config()))
-                .isEmpty();
+        assertThat(new BootstrapGuard(root + "/missing.yml", false, false, root).check(config()))
+                .isEqualTo(ALLOWED);
     }
 
     @ParameterizedTest
@@ -89,36 +96,36 @@ final class BootstrapGuardTest {
         write("srv/other/member/snap/db", "");
         write("var/lib/cetera/backups/snapshot.db", "");
         write(OWN_DIR + "/member/snap/db", "");
-        assertThat(refusalOfService()).isEmpty();
+        assertThat(checkService()).isEqualTo(ALLOWED);
 
         write(file, "");
 
-        assertThat(refusalOfService()).contains(REFUSAL, "CETERA_CHECK_HOST=false");
-        assertThat(new BootstrapGuard("", false, false, root).refusal(config())).isEmpty();
-        assertThat(refusalOfService("--initial-cluster-state=existing")).isEmpty();
-        assertThat(refusalOfService("--autopilot", "--join=http://127.0.0.1:1")).isEmpty();
+        assertThat(refusal(checkService())).contains(REFUSAL, "CETERA_CHECK_HOST=false");
+        assertThat(new BootstrapGuard("", false, false, root).check(config())).isEqualTo(ALLOWED);
+        assertThat(checkService("--initial-cluster-state=existing")).isEqualTo(ALLOWED);
+        assertThat(checkService("--autopilot", "--join=http://127.0.0.1:1")).isEqualTo(ALLOWED);
         write(OWN_DIR + "/member/wal/0.wal", "");
-        assertThat(refusalOfService()).isEmpty();
+        assertThat(checkService()).isEqualTo(ALLOWED);
     }
 
     @Test
     void theServiceMayBootstrapOnAnotherPortOrBesideAMaskedEtcd() throws IOException {
         write("etc/systemd/system/multi-user.target.wants/etcd.service", "");
-        assertThat(refusalOfService(
+        assertThat(checkService(
                         "--listen-client-urls=http://localhost:2479", "--advertise-client-urls=http://localhost:2479"))
-                .isEmpty();
+                .isEqualTo(ALLOWED);
 
         Files.createSymbolicLink(root.resolve("etc/systemd/system/etcd.service"), Path.of("/dev/null"));
-        assertThat(refusalOfService()).isEmpty();
+        assertThat(checkService()).isEqualTo(ALLOWED);
     }
 
     /// Reads the arguments as the program does under the drop-in.
-    private String refusalUnderDropIn(Map<String, String> variables, String... flags) {
+    private BootstrapPermission checkUnderDropIn(Map<String, String> variables, String... flags) {
         var environment = new HashMap<>(DROP_IN);
         environment.put("ETCD_DATA_DIR", root.resolve(OWN_DIR).toString());
         environment.putAll(variables);
         var run = (CommandLine.Outcome.Run) CommandLine.read(List.of(flags), environment);
-        return BootstrapGuard.of(run.ignoredConfigFile(), environment).refusal(run.config());
+        return BootstrapGuard.of(run.ignoredConfigFile(), environment).check(run.config());
     }
 
     @Test
@@ -127,31 +134,30 @@ final class BootstrapGuardTest {
         var file = "--config-file=" + write("etcd.yml", settings);
         var variable = Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.5");
 
-        assertThat(refusalUnderDropIn(Map.of()))
+        assertThat(refusal(checkUnderDropIn(Map.of())))
                 .contains(REFUSAL, root.resolve(OWN_DIR) + " holds no member", "Find its data")
                 .contains("ETCD_INITIAL_CLUSTER_RELEASE", "for one start");
-        assertThat(refusalUnderDropIn(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "")))
+        assertThat(refusal(checkUnderDropIn(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", ""))))
                 .contains(REFUSAL);
-        assertThat(refusalUnderDropIn(Map.of(), "--force-new-cluster")).contains(REFUSAL);
-        assertThat(refusalUnderDropIn(Map.of(), file)).contains(REFUSAL);
+        assertThat(refusal(checkUnderDropIn(Map.of(), "--force-new-cluster"))).contains(REFUSAL);
+        assertThat(refusal(checkUnderDropIn(Map.of(), file))).contains(REFUSAL);
 
-        assertThat(refusalUnderDropIn(variable)).isEmpty();
-        assertThat(refusalUnderDropIn(variable, file)).isEmpty();
-        assertThat(refusalUnderDropIn(Map.of(), "--initial-cluster-release=3.3"))
-                .isEmpty();
+        assertThat(checkUnderDropIn(variable)).isEqualTo(ALLOWED);
+        assertThat(checkUnderDropIn(variable, file)).isEqualTo(ALLOWED);
+        assertThat(checkUnderDropIn(Map.of(), "--initial-cluster-release=3.3")).isEqualTo(ALLOWED);
         write("etcd.yml", settings + "initial-cluster-release: 3.4\n");
-        assertThat(refusalUnderDropIn(Map.of(), file)).isEmpty();
+        assertThat(checkUnderDropIn(Map.of(), file)).isEqualTo(ALLOWED);
     }
 
     @Test
     void aMovedUnitRestartsJoinsAndPrintsItsVersion() throws IOException {
-        assertThat(refusalUnderDropIn(Map.of(), "--initial-cluster-state=existing"))
-                .isEmpty();
+        assertThat(checkUnderDropIn(Map.of(), "--initial-cluster-state=existing"))
+                .isEqualTo(ALLOWED);
         assertThat(((CommandLine.Outcome.Print) CommandLine.read(List.of("--version"), DROP_IN)).out())
                 .startsWith("etcd Version: 3.3.");
         write(OWN_DIR + "/member/wal/0.wal", "");
-        assertThat(refusalUnderDropIn(Map.of())).isEmpty();
-        assertThat(refusalUnderDropIn(Map.of(), "--wal-dir=" + root.resolve("unmounted")))
+        assertThat(checkUnderDropIn(Map.of())).isEqualTo(ALLOWED);
+        assertThat(refusal(checkUnderDropIn(Map.of(), "--wal-dir=" + root.resolve("unmounted"))))
                 .contains(root.resolve("unmounted") + " holds no member");
     }
 

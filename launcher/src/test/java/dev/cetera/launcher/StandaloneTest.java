@@ -14,6 +14,7 @@ import dev.cetera.embed.NodeFactory;
 import dev.cetera.embed.Standalone;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.logs.LogLines;
+import dev.cetera.node.join.BootstrapPermission;
 import dev.cetera.testkit.Await;
 import io.grpc.InternalChannelz;
 import java.io.IOException;
@@ -348,7 +349,14 @@ final class StandaloneTest {
             var startFuture = threads.submit(() -> {
                 try (var sockets = new ClientSockets(config)) {
                     var member = new FakeMember(new CompletableFuture<>());
-                    return Standalone.start(config, sockets, member, _ -> {}, _ -> {}, cancelled::get, "");
+                    return Standalone.start(
+                            config,
+                            sockets,
+                            member,
+                            _ -> {},
+                            _ -> {},
+                            cancelled::get,
+                            new BootstrapPermission.Allowed());
                 }
             });
             try {
@@ -372,7 +380,14 @@ final class StandaloneTest {
         try (var sockets = new ClientSockets(config)) {
             var discovered = Standalone.discover(config, sockets);
             try (var socket = send(port, GET_VERSION);
-                    var _ = Standalone.start(discovered, sockets, member, _ -> {}, _ -> {}, () -> false, "")) {
+                    var _ = Standalone.start(
+                            discovered,
+                            sockets,
+                            member,
+                            _ -> {},
+                            _ -> {},
+                            () -> false,
+                            new BootstrapPermission.Allowed())) {
                 assertHeld(socket);
                 member.ready.complete(null);
                 assertThat(readAll(socket)).contains(" 200 OK");
@@ -426,7 +441,8 @@ final class StandaloneTest {
             Config config, NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> onExit)
             throws IOException {
         try (var sockets = new ClientSockets(config)) {
-            return Standalone.start(config, sockets, factory, logLevel, onExit, () -> false, "");
+            return Standalone.start(
+                    config, sockets, factory, logLevel, onExit, () -> false, new BootstrapPermission.Allowed());
         }
     }
 }

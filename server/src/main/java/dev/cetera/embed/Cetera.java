@@ -4,6 +4,7 @@ import dev.cetera.config.Config;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.metrics.Metrics;
+import dev.cetera.node.join.BootstrapPermission;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -44,7 +45,14 @@ public final class Cetera implements AutoCloseable {
         }
         try (var sockets = new ClientSockets(config)) {
             var discovered = DiscoveryStep.run(config, sockets);
-            return start(discovered, sockets, DiskMember::start, _ -> {}, onFatal, () -> false, "");
+            return start(
+                    discovered,
+                    sockets,
+                    DiskMember::start,
+                    _ -> {},
+                    onFatal,
+                    () -> false,
+                    new BootstrapPermission.Allowed());
         }
     }
 
@@ -52,7 +60,7 @@ public final class Cetera implements AutoCloseable {
     ///
     /// @param onLogLevelChange called when an operator changes the log level over HTTP
     /// @param cancelled see [JoinStep#start]
-    /// @param bootstrapRefusal see [JoinStep#start]
+    /// @param bootstrapPermission see [JoinStep#start]
     static Cetera start(
             Config config,
             ClientSockets sockets,
@@ -60,7 +68,7 @@ public final class Cetera implements AutoCloseable {
             Consumer<LogLevel> onLogLevelChange,
             Consumer<Throwable> onFatal,
             BooleanSupplier cancelled,
-            String bootstrapRefusal)
+            BootstrapPermission bootstrapPermission)
             throws IOException {
         sockets.tryListen();
         Interceptors.check(config.settings());
@@ -70,7 +78,7 @@ public final class Cetera implements AutoCloseable {
             return new Cetera(server);
         };
         return config.settings().get(MemberSetting.AUTOPILOT)
-                ? JoinStep.start(config, sockets, cancelled, bootstrapRefusal, starter)
+                ? JoinStep.start(config, sockets, cancelled, bootstrapPermission, starter)
                 : starter.start();
     }
 

@@ -14,6 +14,7 @@ import dev.cetera.loop.TimeSource;
 import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.EventLoops;
 import dev.cetera.node.bootstrap.HostResolver;
+import dev.cetera.node.join.BootstrapPermission;
 import dev.cetera.node.join.Damage;
 import dev.cetera.node.join.Joiner;
 import dev.cetera.node.spi.AutopilotAction;
@@ -55,9 +56,13 @@ final class JoinStep {
     /// Blocks until the member has joined a cluster, and starts it.
     ///
     /// @param cancelled polled while it waits; the start then fails, as it does after an interrupt
-    /// @param bootstrapRefusal why the member may only join a cluster, or empty
+    /// @param bootstrapPermission whether the member may bootstrap a cluster if it finds none
     static Cetera start(
-            Config config, ClientSockets sockets, BooleanSupplier cancelled, String bootstrapRefusal, Starter starter)
+            Config config,
+            ClientSockets sockets,
+            BooleanSupplier cancelled,
+            BootstrapPermission bootstrapPermission,
+            Starter starter)
             throws IOException {
         var actions = new ConcurrentLinkedQueue<AutopilotAction>();
         var memberConfig = DiskMember.memberConfig(config);
@@ -68,7 +73,7 @@ final class JoinStep {
                 new SecureRandom(),
                 actions::add,
                 request -> JoinSignatures.sign(config, request),
-                bootstrapRefusal,
+                bootstrapPermission,
                 // Its time for retries begins when it is created, and a member may wait for days.
                 url -> new HostResolver().resolve(url));
         var damageReason = "";

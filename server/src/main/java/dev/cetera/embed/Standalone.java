@@ -3,6 +3,7 @@ package dev.cetera.embed;
 import dev.cetera.config.Config;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.metrics.Metrics;
+import dev.cetera.node.join.BootstrapPermission;
 import dev.cetera.node.spi.CatchUpProgress;
 import dev.cetera.version.Version;
 import java.io.IOException;
@@ -49,7 +50,7 @@ public final class Standalone {
     /// @param onLogLevelChange called when an operator changes the log level over HTTP
     /// @param onFatal called once, on a dedicated thread, if the member cannot continue or was removed
     /// @param cancelled polled while a member with `--autopilot` waits to join a cluster; the start then fails
-    /// @param bootstrapRefusal why a member with `--autopilot` may only join a cluster, or empty
+    /// @param bootstrapPermission whether a member with `--autopilot` may bootstrap a cluster if it finds none
     public static Cetera start(
             Config config,
             ClientSockets sockets,
@@ -57,9 +58,9 @@ public final class Standalone {
             Consumer<LogLevel> onLogLevelChange,
             Consumer<Throwable> onFatal,
             BooleanSupplier cancelled,
-            String bootstrapRefusal)
+            BootstrapPermission bootstrapPermission)
             throws IOException {
-        return Cetera.start(config, sockets, factory, onLogLevelChange, onFatal, cancelled, bootstrapRefusal);
+        return Cetera.start(config, sockets, factory, onLogLevelChange, onFatal, cancelled, bootstrapPermission);
     }
 
     /// Returns whether autopilot repairs a member that has ended with this failure when it is started again.

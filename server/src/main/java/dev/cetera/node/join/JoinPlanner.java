@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// @param foreignUrls the URLs that belong to other clusters
 /// @param listenPeriodElapsed whether running members have had time to dial this one
 /// @param joinRequested whether it has sent a join request to a cluster with a leader
-/// @param bootstrapRefusal why it must not take part in a bootstrap, or empty
+/// @param bootstrapPermission whether it may take part in a bootstrap
 record JoinPlanner(
         MemberReport self,
         ClusterIdentity identity,
@@ -36,7 +36,7 @@ record JoinPlanner(
         Set<String> foreignUrls,
         boolean listenPeriodElapsed,
         boolean joinRequested,
-        String bootstrapRefusal) {
+        BootstrapPermission bootstrapPermission) {
     /// The next step.
     sealed interface Decision {}
 
@@ -66,7 +66,7 @@ record JoinPlanner(
     record NoPeers() implements Decision {}
 
     /// Give up, because no cluster exists, and the member must not create one.
-    record RefuseBootstrap() implements Decision {}
+    record RefuseBootstrap(String message) implements Decision {}
 
     JoinPlanner {
         foreignUrls = Set.copyOf(foreignUrls);
@@ -84,12 +84,12 @@ record JoinPlanner(
         if (!identity.mayBootstrap() || self.getState() != MemberReport.State.EMPTY) {
             return new Wait("waiting for a running member to respond: " + contacts);
         }
-        if (bootstrapRefusal.isEmpty()) {
+        if (!(bootstrapPermission instanceof BootstrapPermission.Refused(var message))) {
             return bootstrap(identity.initialCluster());
         }
         return listenPeriodElapsed && contacts.stream().allMatch(contact -> contact.hasState(MemberReport.State.EMPTY))
-                ? new RefuseBootstrap()
-                : new Wait("waiting for a running member to respond, and " + bootstrapRefusal);
+                ? new RefuseBootstrap(message)
+                : new Wait("waiting for a running member to respond, and " + message);
     }
 
     /// Returns what the running contacts know of their cluster.

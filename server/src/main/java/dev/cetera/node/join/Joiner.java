@@ -52,7 +52,7 @@ public final class Joiner {
     /// What a joiner gets from its owner.
     ///
     /// @param random draws the member ID; it must not repeat after a loss of the disk
-    /// @param bootstrapRefusal why the member must not take part in a bootstrap, or empty
+    /// @param bootstrapPermission whether the member may take part in a bootstrap
     /// @param urlResolver used only before a bootstrap
     public record Environment(
             Disk disk,
@@ -61,7 +61,7 @@ public final class Joiner {
             RandomGenerator random,
             Consumer<AutopilotAction> onAction,
             Signer signer,
-            String bootstrapRefusal,
+            BootstrapPermission bootstrapPermission,
             UrlResolver urlResolver) {
         /// Creates the environment of a member that has no certificate, and may bootstrap.
         public Environment(
@@ -70,7 +70,15 @@ public final class Joiner {
                 TimeSource time,
                 RandomGenerator random,
                 Consumer<AutopilotAction> onAction) {
-            this(disk, walOptions, time, random, onAction, request -> request, "", UrlResolver.NONE);
+            this(
+                    disk,
+                    walOptions,
+                    time,
+                    random,
+                    onAction,
+                    request -> request,
+                    new BootstrapPermission.Allowed(),
+                    UrlResolver.NONE);
         }
     }
 
@@ -187,7 +195,7 @@ public final class Joiner {
     /// Returns the response to `/members/report`.
     public MemberReport report() {
         boolean mayBootstrap =
-                identity.mayBootstrap() && environment.bootstrapRefusal().isEmpty();
+                identity.mayBootstrap() && environment.bootstrapPermission() instanceof BootstrapPermission.Allowed;
         return MemberReport.newBuilder()
                 .setState(damage.isEmpty() ? MemberReport.State.EMPTY : MemberReport.State.DAMAGED)
                 .setID(id)
@@ -246,7 +254,7 @@ public final class Joiner {
                 knownUrls.foreign(),
                 listenPeriodElapsed,
                 joinRequested,
-                environment.bootstrapRefusal());
+                environment.bootstrapPermission());
         switch (planner.decide()) {
             case JoinPlanner.Wait(var reason) -> logStatus("autopilot is " + reason);
             case JoinPlanner.NewId() -> {
@@ -255,7 +263,7 @@ public final class Joiner {
                 store(List.of(), false);
             }
             case JoinPlanner.Fail(var reason) -> throw abortJoin(reason);
-            case JoinPlanner.RefuseBootstrap() -> throw new StartException(environment.bootstrapRefusal());
+            case JoinPlanner.RefuseBootstrap(var message) -> throw new StartException(message);
             case JoinPlanner.NoPeers() -> throw new StartException(damage + "; no other member is known to replace it");
             case JoinPlanner.SendJoinRequest request -> {
                 if (mayReplaceDirectory(contacts)) {

@@ -50,7 +50,7 @@ class JoinPlannerTest {
         return new Member(id, List.of(url(name)), name, published ? List.of("http://client") : List.of(), false);
     }
 
-    private String bootstrapRefusal = "";
+    private BootstrapPermission bootstrapPermission = new BootstrapPermission.Allowed();
 
     private JoinPlanner.Decision decide(MemberReport.Builder self, Contact... contacts) throws BadClusterException {
         return decide(self, true, contacts);
@@ -67,7 +67,7 @@ class JoinPlannerTest {
                 mayBootstrap,
                 List.of(),
                 List.of());
-        return new JoinPlanner(self.build(), identity, List.of(contacts), Set.of(), true, false, bootstrapRefusal)
+        return new JoinPlanner(self.build(), identity, List.of(contacts), Set.of(), true, false, bootstrapPermission)
                 .decide();
     }
 
@@ -97,13 +97,13 @@ class JoinPlannerTest {
 
     @Test
     void aBootstrapIsRefusedOnlyOnceNoClusterCanExist() throws Exception {
-        bootstrapRefusal = "its data is elsewhere";
+        bootstrapPermission = new BootstrapPermission.Refused("its data is elsewhere");
         assertThat(decide(emptyReport("b"), waitingContact(emptyReport("a")), waitingContact(emptyReport("c"))))
                 .isInstanceOf(JoinPlanner.RefuseBootstrap.class);
         assertThat(decide(emptyReport("a"), waitingContact(emptyReport("b")), unreachableContact("c")))
                 .isInstanceOfSatisfying(
                         JoinPlanner.Wait.class,
-                        wait -> assertThat(wait.reason()).contains(bootstrapRefusal));
+                        wait -> assertThat(wait.reason()).contains("its data is elsewhere"));
     }
 
     @Test

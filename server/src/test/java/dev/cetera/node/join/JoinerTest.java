@@ -70,7 +70,7 @@ class JoinerTest {
     private final FakeDisk disk = new FakeDisk(1);
     private final Random random = new Random(1);
     private final FakeLeader leader = new FakeLeader();
-    private String bootstrapRefusal = "";
+    private BootstrapPermission bootstrapPermission = new BootstrapPermission.Allowed();
     private long nanos = Duration.ofDays(1000).toNanos();
 
     private static final class FakeLeader implements PeerClient {
@@ -145,7 +145,7 @@ class JoinerTest {
         };
         leader.requests.clear();
         var environment = new Joiner.Environment(
-                disk, new WalOptions(4096), time, random, _ -> {}, request -> request, bootstrapRefusal, resolver);
+                disk, new WalOptions(4096), time, random, _ -> {}, request -> request, bootstrapPermission, resolver);
         return Objects.requireNonNull(Joiner.open(config, environment, damage));
     }
 
@@ -190,7 +190,7 @@ class JoinerTest {
     @Test
     void aMemberThatMustNotBootstrapPreventsTheBootstrapOfOthersAndJoins() throws Exception {
         assertThat(open("").report().getInitialCluster()).isNotEmpty();
-        bootstrapRefusal = "its data is elsewhere";
+        bootstrapPermission = new BootstrapPermission.Refused("its data is elsewhere");
         var joiner = open("");
 
         assertThat(joiner.report().getInitialCluster()).isEmpty();
