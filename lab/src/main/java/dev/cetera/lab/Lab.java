@@ -6,7 +6,6 @@ import dev.cetera.lab.compare.CompareCommand;
 import dev.cetera.lab.differential.DifferentialCommand;
 import dev.cetera.lab.failover.FailoverCommand;
 import dev.cetera.lab.fuzz.FuzzCommand;
-import dev.cetera.lab.load.CatchUp;
 import dev.cetera.lab.load.Footprint;
 import dev.cetera.lab.load.Pauses;
 import dev.cetera.lab.micro.MicroCommand;
@@ -23,7 +22,6 @@ import picocli.CommandLine.Command;
         version = "Cetera lab 0.1.0",
         subcommands = {
             CampaignCommand.class,
-            CatchUp.class,
             ClientsCommand.class,
             CompareCommand.class,
             DifferentialCommand.class,

@@ -1,6 +1,7 @@
 package dev.cetera.lab.load;
 
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.load.FootprintOptions.Phase;
 import dev.cetera.lab.stats.Figures;
 import java.io.IOException;
 import java.util.Objects;
@@ -13,13 +14,12 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /// The `bin/lab footprint` command, which measures what a store of a given size costs one member. Each server gets a
-/// [FootprintRun], and its data is deleted before the next one starts.
+/// [FootprintRun], and its data is deleted before the next one starts. A [TakeoverRun] comes last.
 @Command(
         name = "footprint",
         sortOptions = false,
         usageHelpWidth = 110,
-        description = "Fills one member with keys and measures its startup time, memory and disk use, and the cost of"
-                + " requests, compaction and defragmentation.",
+        description = "Fills one member with keys and measures its startup time, memory and disk use.",
         mixinStandardHelpOptions = true)
 public final class Footprint implements Callable<Integer> {
     @Spec
@@ -45,17 +45,22 @@ public final class Footprint implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var commandLine = Objects.requireNonNull(spec).commandLine();
-        if (options.rounds < 1 || options.requests < 1) {
-            throw new ParameterException(commandLine, "--rounds and --requests: expected at least 1");
+        var programs = serverOptions.programs().stream()
+                .map(program -> program.withHeap(options.heap))
+                .toList();
+        if (options.phases.contains(Phase.TAKEOVER) && programs.size() < 2) {
+            throw new ParameterException(commandLine, "--phases takeover: expected --against");
         }
         var dataset = new Dataset(Settings.saturating(datasetOptions, 1), options.keyLayout);
-        var figures =
-                new Figures(serverOptions.programs().stream().map(Program::name).toList());
-        for (Program program : serverOptions.programs()) {
-            serverOptions.withNewCluster(
-                    1,
-                    cluster ->
-                            new FootprintRun(options, dataset, program.withHeap(options.heap), cluster, figures).run());
+        var figures = new Figures(programs.stream().map(Program::name).toList());
+        if (options.phases.contains(Phase.RESTART) || options.phases.contains(Phase.KILL)) {
+            for (Program program : programs) {
+                serverOptions.withNewCluster(
+                        1, cluster -> new FootprintRun(options, dataset, program, cluster, figures).run());
+            }
+        }
+        if (options.phases.contains(Phase.TAKEOVER)) {
+            new TakeoverRun(dataset, programs.getFirst(), programs.getLast(), figures).run(serverOptions);
         }
         commandLine.getOut().print(figures.table());
         commandLine.getOut().flush();

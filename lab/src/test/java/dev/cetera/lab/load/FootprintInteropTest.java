@@ -12,9 +12,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("release")
 class FootprintInteropTest {
+    private static final String TAKEOVER = "first start on etcd's directory, s";
+
     @Test
     void theDefaultPhasesReportPlausibleFigures(@TempDir Path dir) {
-        var figures = figures(dir, "--overwrites=1000", "--watchers=20", "--sockets=20", "--log-entries=500");
+        var figures = figures(dir, "--log-entries=500");
         assertThat(figures)
                 .containsKeys(
                         "start with no keys, s",
@@ -27,35 +29,37 @@ class FootprintInteropTest {
                         "end, s",
                         "start with the keys, s",
                         "memory after that start, MB",
-                        "written to disk per put, bytes",
-                        "CPU per put, us",
-                        "memory after the overwrites, MB",
-                        "file after the overwrites, MB",
-                        "memory with watchers, MB",
-                        "memory with connections, MB",
                         "start after a kill, s")
-                .doesNotContainKey("defragmentation, s");
+                .doesNotContainKey(TAKEOVER);
         assertThat(figures.get("unreclaimable with the keys, MB")).isLessThan(figures.get("memory with the keys, MB"));
     }
 
     @Test
     void onlyTheSelectedPhasesRun(@TempDir Path dir) {
-        var figures = figures(
-                dir,
-                "--key-layout=kubernetes",
-                "--heap=256m",
-                "--phases=requests,compaction,pauses",
-                "--requests=1000",
-                "--rounds=1");
-        assertThat(figures)
-                .containsKeys(
-                        "CPU per warm put, us",
-                        "CPU per warm get, us",
-                        "compaction of 1,000 overwrites, s",
-                        "CPU above idle, s",
-                        "large compaction: longest put, ms",
-                        "defragmentation: longest get, ms")
-                .doesNotContainKeys("start with the keys, s", "start after a kill, s");
+        var figures = figures(dir, "--key-layout=kubernetes", "--heap=256m", "--phases=restart");
+        assertThat(figures).containsKey("start with the keys, s").doesNotContainKey("start after a kill, s");
+    }
+
+    @Test
+    void aTakeoverReportsBothServersAndNothingElse(@TempDir Path dir) {
+        var result = Commands.run(
+                new Footprint(Commands.serverOptions()),
+                "--phases=takeover",
+                "--against=etcd-3.7",
+                "--dir=" + dir,
+                "--keys=500");
+        assertThat(result.code()).as(result.err()).isZero();
+        var figures = Commands.figures(result.out());
+        assertThat(figures).containsOnlyKeys(TAKEOVER);
+        assertThat(figures.get(TAKEOVER)).hasSize(3).allMatch(value -> value > 0);
+        assertThat(dir).isEmptyDirectory();
+    }
+
+    @Test
+    void aTakeoverNeedsASecondServer() {
+        var result = Commands.run(new Footprint(Commands.serverOptions()), "--phases=takeover");
+        assertThat(result.code()).isEqualTo(2);
+        assertThat(result.err()).contains("expected --against");
     }
 
     /// Runs the command, checks that each figure is plausible and that the data is deleted, and returns the figures.
@@ -73,10 +77,8 @@ class FootprintInteropTest {
                 assertThat(value).as(title).isBetween(20.0, 20_000.0);
             } else if (title.startsWith("file")) {
                 assertThat(value).as(title).isBetween(0.01, 1000.0);
-            } else if (title.startsWith("CPU per")) {
-                assertThat(value).as(title).isBetween(1.0, 100_000.0);
             } else {
-                // A step can be too short to measure, and a file system in memory writes nothing to any disk.
+                // A step can be too short to measure.
                 assertThat(value).as(title).isBetween(0.0, 1e7);
             }
         });
