@@ -12,9 +12,11 @@ import dev.cetera.console.service.ClusterMonitor;
 import dev.cetera.console.service.Exporter;
 import dev.cetera.console.service.Importer;
 import dev.cetera.console.service.KeyChanges;
+import dev.cetera.console.service.KeyScope;
 import dev.cetera.console.service.KeySearch;
 import dev.cetera.console.service.KeyTree;
 import dev.cetera.console.service.Leases;
+import dev.cetera.console.service.MemberCopies;
 import dev.cetera.console.service.Members;
 import dev.cetera.console.service.MetricsClient;
 import dev.cetera.console.service.ReadPermissions;
@@ -39,6 +41,8 @@ final class Routes {
     private static final Duration FINDINGS_LIFETIME = Duration.ofSeconds(10);
 
     private final Map<String, Route> routes = new HashMap<>();
+    private final KV kv;
+    private final MemberCopies copies;
     private final ReadPermissions permissions;
 
     /// The kind of a route, which determines its HTTP method, its concurrency limit and whether it needs
@@ -70,21 +74,24 @@ final class Routes {
 
     Routes(Client client, MetricsClient metrics, ConsoleOptions options) {
         var user = client.config().login().map(ClientConfig.Login::user).orElse(options.certificateUser());
-        var kv = client.kv().within(options.timeout());
+        kv = client.kv().within(options.timeout());
+        copies = new MemberCopies(client, options.timeout());
         var auth = client.auth().within(options.timeout());
         var lease = client.lease().within(options.timeout());
         permissions = new ReadPermissions(kv, auth, user);
         var leases = new Leases(lease);
         var usersAndRoles = new UsersAndRoles(auth);
         addRead("settings", _ -> new Settings(client.endpoints(), user, options.allowWrites()));
-        addRead("scope", _ -> permissions.summary());
+        addRead("scope", params -> ReadPermissions.summary(scope(params)));
+        var offer = new Cached<>(SAMPLE_LIFETIME, () -> copies.offer(permissions.lastScope()));
+        addRead("copy", _ -> offer.get());
         addRead("access", params -> usersAndRoles.list(params.text("name")));
         addRead("leases", params -> leases.list(params.text("id"), params.number("offset")));
         addRead("lease", params -> leases.get(params.leaseId()));
         addChange("revoke", params -> leases.revoke(params.leaseId(), params.text("digest")));
-        addKeyReads(kv);
-        addKeyStreams(kv, client.watch(), () -> !client.connectedEndpoints().isEmpty());
-        addKeyChanges(kv, lease);
+        addKeyReads();
+        addKeyStreams(client.watch(), () -> !client.connectedEndpoints().isEmpty());
+        addKeyChanges(lease);
         addClusterRoutes(client, metrics, options);
     }
 
@@ -97,36 +104,46 @@ final class Routes {
         return routes.get(name);
     }
 
-    private void addKeyReads(KV kv) {
+    /// Returns the store for a read of the Keys view: a member's copy if the request has the parameter `stale`, whose
+    /// value is the copy's revision. Any other read is linearizable, or fails.
+    private KV store(Parameters params) {
+        return params.has("stale") ? copies.at(params.requiredNumber("stale")) : kv;
+    }
+
+    private KeyScope scope(Parameters params) {
+        return params.has("stale") ? permissions.lastScope() : permissions.scope();
+    }
+
+    private void addKeyReads() {
         addRead(
                 "tree",
-                params -> new KeyTree(kv, permissions.scope())
+                params -> new KeyTree(store(params), scope(params))
                         .list(params.key("prefix"), params.key("from"), params.number("revision")));
         addRead("count", params -> new KeyTree(kv).count(params.key("prefix"), 0));
 
-        var revisions = new Revisions(kv);
-        addRead("revisions", _ -> revisions.span());
-        addRead("deletion", params -> revisions.deletion(params.key("key")));
+        addRead("revisions", _ -> new Revisions(kv).span());
+        addRead("deletion", params -> new Revisions(store(params)).deletion(params.key("key")));
 
         var values = new Values(kv);
         addRead(
                 "value",
-                params -> values.detail(
-                        params.key("key"),
-                        params.number("revision"),
-                        params.format(),
-                        params.isTrue("whole"),
-                        params.secrets()));
+                params -> new Values(store(params))
+                        .detail(
+                                params.key("key"),
+                                params.number("revision"),
+                                params.format(),
+                                params.isTrue("whole"),
+                                params.secrets()));
         addRead("head", params -> values.head(params.key("key")));
         addRead("source", params -> values.source(params.key("key"), params.secrets()));
-        addRead("history", params -> values.history(params.key("key"), params.number("revision")));
+        addRead("history", params -> new Values(store(params)).history(params.key("key"), params.number("revision")));
         addRead(
                 "diff",
-                params -> values.diff(
-                        params.key("key"), params.requiredNumber("from"), params.number("to"), params.secrets()));
+                params -> new Values(store(params))
+                        .diff(params.key("key"), params.requiredNumber("from"), params.number("to"), params.secrets()));
     }
 
-    private void addKeyStreams(KV kv, Watch watch, BooleanSupplier connected) {
+    private void addKeyStreams(Watch watch, BooleanSupplier connected) {
         var scanner = new SpaceScanner(kv);
         addStream("space", (params, sink) -> scanner.scan(permissions.scope(), params.key("prefix"), sink));
         addStream(
@@ -140,15 +157,15 @@ final class Routes {
                     params.number("revision"),
                     params.key("text"),
                     params.isTrue("values"));
-            new KeySearch(kv, permissions.scope(), query).run(sink);
+            new KeySearch(store(params), scope(params), query).run(sink);
         });
         addStream(
                 "export",
-                (params, sink) -> new Exporter(kv, permissions.scope())
+                (params, sink) -> new Exporter(store(params), scope(params))
                         .export(params.key("prefix"), params.number("revision"), params.secrets(), sink));
     }
 
-    private void addKeyChanges(KV kv, Lease lease) {
+    private void addKeyChanges(Lease lease) {
         addUpload("import-plan", (params, sink) -> sink.send(new Importer(kv, params.file()).plan(sink)));
         addUpload(
                 "import",

@@ -92,7 +92,8 @@ public final class ClusterMonitor {
         var locatedMembers = members.probeAll();
         var samples = fetchMetrics(locatedMembers);
         var roundTrips = new HashMap<String, Double>();
-        locatedMembers.forEach(member -> roundTrips.put(id(member), member.probe().seconds()));
+        locatedMembers.forEach(
+                member -> roundTrips.put(id(member), member.probe().seconds()));
         long commitIndex = locatedMembers.stream()
                 .map(locatedMember -> locatedMember.probe().status())
                 .filter(Objects::nonNull)

@@ -24,6 +24,7 @@ public final class ReadPermissions {
     private final Auth auth;
     private final @Nullable String user;
     private final Cached<KeyScope> scope = new Cached<>(CACHE_TTL, this::resolve);
+    private volatile KeyScope lastScope = KeyScope.ALL;
 
     /// The first readable ranges, and how many there are.
     ///
@@ -41,12 +42,20 @@ public final class ReadPermissions {
 
     /// Returns the readable keys. If they are unknown it returns all keys, and the cluster decides on each request.
     public KeyScope scope() {
-        return scope.get();
+        var current = scope.get();
+        lastScope = current;
+        return current;
     }
 
-    /// Describes [#scope] for the page.
-    public Summary summary() {
-        var ranges = scope().ranges();
+    /// Returns the last result of [#scope], or all keys if there is none. Reading roles needs a quorum, and this does
+    /// not. Members still check each read against their own copy of the permissions.
+    public KeyScope lastScope() {
+        return lastScope;
+    }
+
+    /// Describes a scope for the page.
+    public static Summary summary(KeyScope readable) {
+        var ranges = readable.ranges();
         var grants = ranges.stream()
                 .limit(MAX_LISTED)
                 .map(range -> range.end().equals(range.key().next()) ? KeyRange.of(range.key()) : range)

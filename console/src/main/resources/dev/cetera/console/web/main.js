@@ -10,6 +10,7 @@ import { KeysView } from "./views/keys.js";
 import { LeasesView } from "./views/leases.js";
 import { ReadableRanges } from "./views/scope.js";
 import { SpaceView } from "./views/space.js";
+import { staleRevision } from "./views/stale.js";
 import { TopView } from "./views/top.js";
 import { WatchView } from "./views/watch.js";
 import { badge, Dialog, icon, loaded, useDialog } from "./widgets.js";
@@ -119,7 +120,7 @@ function App() {
     ),
     main(
       `view-${current.name}`,
-      ["keys", "watch", "space"].includes(current.name) && h(ReadableRanges, { view: current.name }),
+      ["keys", "watch", "space"].includes(current.name) && h(ReadableRanges, { view: current.name, stale: staleRevision(route.query) }),
       loaded(settings, (data) => h(current.view, { query: route.query, settings: data })),
     ),
     openDialog,

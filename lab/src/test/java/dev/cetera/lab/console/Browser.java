@@ -157,6 +157,29 @@ final class Browser implements AutoCloseable {
                 """, selector, minWidth)));
     }
 
+    /// Waits until elements match, and none is clipped by the window or by an ancestor that scrolls horizontally.
+    void awaitUnclipped(String selector) {
+        await(selector + " is not clipped", () -> Boolean.TRUE.equals(driver.executeScript("""
+                const all = [...document.querySelectorAll(arguments[0])];
+                return all.length > 0 && all.every(e => {
+                  const right = e.getBoundingClientRect().right;
+                  for (let parent = e.parentElement; parent; parent = parent.parentElement) {
+                    if (right > parent.getBoundingClientRect().right + 1) return false;
+                  }
+                  return true;
+                });
+                """, selector)));
+    }
+
+    /// Saves a picture of the window in the directory of the system property `console.screenshots`, if that is set.
+    void screenshot(String name) throws IOException {
+        var target = System.getProperty("console.screenshots");
+        if (target != null) {
+            var file = Files.createDirectories(Path.of(target)).resolve(name + ".png");
+            Files.write(file, driver.getScreenshotAs(OutputType.BYTES));
+        }
+    }
+
     /// Presses keys in whatever has the focus.
     void press(CharSequence... keys) {
         new Actions(driver).sendKeys(keys).perform();

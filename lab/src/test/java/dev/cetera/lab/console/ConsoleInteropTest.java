@@ -120,10 +120,6 @@ class ConsoleInteropTest {
     /// Returns the URL that the command prints.
     private String startConsole(Cluster cluster, ClusterTls tls, String user, String... flags) throws Exception {
         var command = new ArrayList<>(List.of(
-                Program.repository().resolve("bin/ceteractl").toString(),
-                "console",
-                "--port=0",
-                "--dial-timeout=60s",
                 "--endpoints="
                         + String.join(
                                 ",",
@@ -132,17 +128,7 @@ class ConsoleInteropTest {
                 "--cert=" + tls.certificate(),
                 "--key=" + tls.key()));
         command.addAll(List.of(flags));
-        var out = scope.directory().resolve(user + ".out");
-        var err = scope.directory().resolve(user + ".err");
-        var builder = new ProcessBuilder(command).redirectOutput(out.toFile()).redirectError(err.toFile());
-        builder.environment().put("CETERA_BUILD", "never");
-        var process = builder.start();
-        scope.<AutoCloseable>closing(() -> process.destroyForcibly().waitFor());
-        cluster.eventually(
-                "the console prints its URL",
-                () -> !process.isAlive() || Files.readString(out).endsWith("\n"));
-        assertThat(process.isAlive()).as(Files.readString(err)).isTrue();
-        return Files.readString(out).strip();
+        return ConsoleProcess.start(scope, cluster, user, command);
     }
 
     private static void openWithToken(String url) {
@@ -522,6 +508,15 @@ class ConsoleInteropTest {
         browser.navigateTo("keys?prefix=/app/&key=" + CONFIG);
         browser.awaitText("main", "lock", "two members");
         assertThat(browser.text("main")).doesNotContain("Edit", "Delete", "New key", "Import");
+
+        // Without a quorum, the copy is limited to the ranges that the user could last read.
+        cluster.running().getFirst().kill();
+        browser.navigateTo("keys?key=" + CONFIG);
+        browser.click("Show this copy");
+        browser.awaitText("main", "Possibly stale", "Only what this user may read is shown", "lock", "two members");
+        assertThat(browser.text(".tree")).doesNotContain("many");
+        browser.navigateTo(browser.url().replaceFirst(".*#/", "").replace(CONFIG, "/many/100"));
+        browser.awaitText(".detail", "No permission");
 
         for (var member : cluster.running()) {
             member.kill();

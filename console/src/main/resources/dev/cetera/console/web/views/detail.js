@@ -9,6 +9,7 @@ import { action, badge, banner, loaded, notice, segments, useDialog } from "../w
 import { codeBlock, diffBlock } from "./code.js";
 import { DeleteKey, EditKey } from "./editing.js";
 import { MissingKey, useRestore } from "./restore.js";
+import { staleRevision } from "./stale.js";
 
 /** @typedef {{createRevision: number, modRevision: number, version: number, lease: string | null, size: number, secret: boolean}} Metadata */
 /** @typedef {{metadata: Metadata, kind: string | null, formats: string[], rendering: import("./code.js").Rendering | null}} Detail */
@@ -38,13 +39,13 @@ function facts({ createRevision, modRevision, version, lease, size }) {
 
 /**
  * A page of versions, and a button for the next one.
- * @param {{name: string, upTo: number, from: number | undefined, to: number, restoreButton: RestoreButton}} props
+ * @param {{name: string, upTo: number, stale: string | null, from: number | undefined, to: number, restoreButton: RestoreButton}} props
  * @returns {import("../dom.js").Children}
  */
 function Versions(props) {
-  const { name, upTo, from, to, restoreButton } = props;
+  const { name, upTo, stale, from, to, restoreButton } = props;
   /** @type {import("../api.js").Resource<HistoryPage>} */
-  const page = useResource("history", { key: name, revision: upTo });
+  const page = useResource("history", { key: name, revision: upTo, stale });
   const [more, setMore] = useState(false);
   return loaded(page, ({ versions, end }) => [
     versions.map(({ revision, version, readableAt }) =>
@@ -77,13 +78,14 @@ function diffHeading({ from, to }) {
 function History({ name, query, metadata, reveal, veil, restoreButton }) {
   const to = Number(query.get("to")) || metadata.modRevision;
   const from = Number(query.get("from")) || to - 1;
+  const stale = staleRevision(query);
   /** @type {import("../api.js").Resource<Comparison>} */
-  const diff = useResource(veil ? null : "diff", { key: name, from, to, reveal });
+  const diff = useResource(veil ? null : "diff", { key: name, from, to, reveal, stale });
   // A read at the revision of the last change fails after a later compaction, though that version is still there.
   const upTo = Number(query.get("revision"));
   return div(
     "history",
-    ul("versions", h(Versions, { key: metadata.modRevision, name, upTo, from: diff.data?.from, to, restoreButton })),
+    ul("versions", h(Versions, { key: metadata.modRevision, name, upTo, stale, from: diff.data?.from, to, restoreButton })),
     div(
       "changes",
       div(
@@ -105,16 +107,17 @@ export function KeyDetail({ name, query, allowWrites, generation, onDone }) {
   const [whole, setWhole] = useState(false);
   const [openDialog, showDialog] = useDialog();
   const revision = query.get("revision");
+  const stale = staleRevision(query);
   const showHistory = query.get("tab") === "history";
   /** @type {import("../api.js").Resource<Detail>} */
-  const detail = useResource("value", { key: name, revision, format: query.get("format")?.toUpperCase(), whole, reveal }, { generation });
+  const detail = useResource("value", { key: name, revision, stale, format: query.get("format")?.toUpperCase(), whole, reveal }, { generation });
   const { data, error } = detail;
   const writable = allowWrites && !revision;
   const [restoreFailure, restore] = useRestore(name, onDone);
 
-  // Polling needs none of the few streams, and transfers the value only after it has changed.
+  // Polling needs none of the few streams, and transfers the value only after it has changed. A copy never changes.
   /** @type {import("../api.js").Resource<{modRevision: number}>} */
-  const head = useResource("head", { key: name }, { refreshMillis: FOLLOW_MILLIS, generation });
+  const head = useResource(stale ? null : "head", { key: name }, { refreshMillis: FOLLOW_MILLIS, generation });
   const latest = head.data?.modRevision;
   const displayed = error?.reason === "NOT_FOUND" ? 0 : data?.metadata.modRevision;
   useEffect(() => {
@@ -151,7 +154,7 @@ export function KeyDetail({ name, query, allowWrites, generation, onDone }) {
   const missing = () =>
     revision
       ? notice("empty", "This key does not exist", `It did not exist at revision ${revision}.`)
-      : h(MissingKey, { name, generation, restore: allowWrites ? restore : null });
+      : h(MissingKey, { name, stale, generation, restore: allowWrites ? restore : null });
 
   const folder = folderOf(name);
   return [

@@ -8,6 +8,7 @@ import { action, checkbox, icon, notice, pageHeader, QueryField, useDialog } fro
 import { KeyDetail } from "./detail.js";
 import { DeletePrefix, NewKey } from "./editing.js";
 import { SearchResults } from "./search.js";
+import { CopyBanner, staleRevision } from "./stale.js";
 import { Export, Import } from "./transfer.js";
 import { Tree } from "./tree.js";
 
@@ -21,7 +22,9 @@ export function KeysView({ query, settings }) {
   const revision = query.get("revision");
   const text = query.get("find");
   const values = query.has("values");
-  const writable = settings.allowWrites && !revision;
+  const stale = staleRevision(query);
+  const allowWrites = settings.allowWrites && !stale;
+  const writable = allowWrites && !revision;
   return [
     pageHeader(
       "Keys",
@@ -29,12 +32,13 @@ export function KeysView({ query, settings }) {
       h(QueryField, { name: "revision", query, placeholder: "As of revision", numeric: true, clears: "to" }),
       button({ class: "button", title: "Refresh", "aria-label": "Refresh", onClick: onDone }, icon("refresh")),
       div("grow"),
-      action("Export", () => showDialog(Export, { prefix, revision })),
+      action("Export", () => showDialog(Export, { prefix, revision, stale })),
       writable && action("Import", () => showDialog(Import, { onDone })),
       writable && prefix && action("Delete prefix", () => showDialog(DeletePrefix, { prefix, onDone }), "destructive"),
       writable && action("New key", () => showDialog(NewKey, { prefix: selected ? folderOf(selected) : prefix, onDone }), "primary"),
     ),
-    revision && div("banner accent", icon("leases"), span("grow", `The store as of revision ${revision}.`), a({ href: linkWith({ revision: null }) }, "Back to now")),
+    h(CopyBanner, { query }),
+    revision && div("banner accent", icon("leases"), span("grow", `The store as of revision ${revision}.`), a({ href: linkWith({ revision: null }) }, stale ? "Back to the end of the copy" : "Back to now")),
     div(
       "split",
       section(
@@ -45,13 +49,13 @@ export function KeysView({ query, settings }) {
           checkbox("In values", "values", values, (checked) => navigate({ values: checked })),
         ),
         text
-          ? h(SearchResults, { query: { prefix, text, values, revision }, selected, generation })
-          : h(Tree, { prefix, context: { revision, selected, generation } }),
+          ? h(SearchResults, { query: { prefix, text, values, revision, stale }, selected, generation })
+          : h(Tree, { prefix, context: { revision, stale, selected, generation } }),
       ),
       section(
         "card detail",
         selected
-          ? h(KeyDetail, { key: selected, name: selected, query, allowWrites: settings.allowWrites, generation, onDone })
+          ? h(KeyDetail, { key: selected, name: selected, query, allowWrites, generation, onDone })
           : notice("keys", "No key selected", "Choose a key in the tree, press / to search by prefix, or press f to find text."),
       ),
     ),

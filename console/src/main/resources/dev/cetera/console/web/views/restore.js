@@ -38,11 +38,11 @@ export function useRestore(key, onDone) {
 
 /**
  * Stands in for a key that does not exist, and offers its last version if the history has one.
- * @param {{name: string, generation: number, restore: Restore | null}} props
+ * @param {{name: string, stale: string | null, generation: number, restore: Restore | null}} props
  */
-export function MissingKey({ name, generation, restore }) {
+export function MissingKey({ name, stale, generation, restore }) {
   /** @type {import("../api.js").Resource<{revision: number | null}>} */
-  const deletion = useResource("deletion", { key: name }, { generation });
+  const deletion = useResource("deletion", { key: name, stale }, { generation });
   return loaded(deletion, ({ revision }) =>
     revision === null
       ? notice("empty", "This key does not exist", "No deleted version was found. If you know when it existed, enter that revision.")

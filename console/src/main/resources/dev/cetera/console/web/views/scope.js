@@ -24,11 +24,11 @@ export function grantKeys({ scope, key, end }, view) {
 
 /**
  * Lists the readable ranges of a user who may not read all keys.
- * @param {{view: string}} props
+ * @param {{view: string, stale: string | null}} props
  */
-export function ReadableRanges({ view }) {
+export function ReadableRanges({ view, stale }) {
   /** @type {import("../api.js").Resource<{restricted: boolean, ranges: Grant[], rangeCount: number}>} */
-  const { data } = useResource("scope", {});
+  const { data } = useResource("scope", { stale });
   if (!data?.restricted || !data.rangeCount) return null;
   const more = data.rangeCount - data.ranges.length;
   return div(

@@ -11,7 +11,7 @@ import { onTreeKeyDown } from "./tree.js";
 /** @typedef {{key: string, excerpt: {before: string, text: string, after: string} | null}} Match */
 /** @typedef {{matches: Match[], scanned: number, skippedSecrets: number, next: string | null, done: boolean}} Progress */
 /** @typedef {{found: number, scanned: number, skippedSecrets: number}} Totals */
-/** @typedef {{prefix: string, text: string, values: boolean, revision: string | null}} Query */
+/** @typedef {{prefix: string, text: string, values: boolean, revision: string | null, stale: string | null}} Query */
 
 /** @type {(match: Match, text: string, selected: string | null) => import("../dom.js").Children} */
 const matchRow = ({ key, excerpt }, text, selected) => {

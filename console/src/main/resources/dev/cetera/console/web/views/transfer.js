@@ -28,18 +28,19 @@ function useCancellation() {
 
 /**
  * @param {string} prefix
+ * @param {string} suffix of the file's name
  * @param {string[]} parts
  */
-function download(prefix, parts) {
+function download(prefix, suffix, parts) {
   const anchor = document.createElement("a");
   anchor.href = URL.createObjectURL(new Blob(parts, { type: "application/json" }));
-  anchor.download = `${prefix.match(/\w+/g)?.join("-").slice(0, 100) ?? "keys"}.json`;
+  anchor.download = `${prefix.match(/\w+/g)?.join("-").slice(0, 100) ?? "keys"}${suffix}.json`;
   anchor.click();
   setTimeout(() => URL.revokeObjectURL(anchor.href), DOWNLOAD_LIFETIME_MILLIS);
 }
 
-/** @param {{prefix: string, revision: string | null, onClose: () => void}} props */
-export function Export({ prefix: initial, revision, onClose }) {
+/** @param {{prefix: string, revision: string | null, stale: string | null, onClose: () => void}} props */
+export function Export({ prefix: initial, revision, stale, onClose }) {
   const [prefix, setPrefix] = useState(initial);
   const [reveal, setReveal] = useState(false);
   const [part, setPart] = useState(/** @type {Part | null} */ (null));
@@ -48,10 +49,10 @@ export function Export({ prefix: initial, revision, onClose }) {
     /** @type {string[]} */
     const parts = [];
     try {
-      await stream("export", { prefix, revision, reveal }, { signal: start() }, (/** @type {Part} */ next) => {
+      await stream("export", { prefix, revision, stale, reveal }, { signal: start() }, (/** @type {Part} */ next) => {
         parts.push(next.text);
         setPart(next);
-        if (next.done) download(prefix, parts);
+        if (next.done) download(prefix, stale ? "-stale" : "", parts);
       });
     } catch (thrown) {
       setPart(null);
@@ -67,6 +68,7 @@ export function Export({ prefix: initial, revision, onClose }) {
     Dialog,
     { title: "Export keys", verb: "Export", submit, onClose },
     p("", `Saves the keys and values ${revision ? `as of revision ${revision} ` : ""}as a JSON file, without their leases.`),
+    stale && banner("warn", "They come from one member's copy, which may lack recent writes."),
     textField("Prefix; empty for all keys", { name: "prefix", value: prefix }, setPrefix),
     checkbox("Include secrets, unencrypted", "reveal", reveal, setReveal),
     part && div("muted", `${number(part.keys)} of ${count(part.expectedKeys, "key")}`, meter(part.keys / part.expectedKeys)),

@@ -8,7 +8,7 @@ import { linkWith } from "../route.js";
 import { failure, icon, loading, notice } from "../widgets.js";
 
 /** @typedef {{key: string, keys: number}} Entry */
-/** @typedef {{revision: string | null, selected: string | null, generation: number}} Context */
+/** @typedef {{revision: string | null, stale: string | null, selected: string | null, generation: number}} Context */
 /** @typedef {{prefix: string, from: string, depth: number, context: Context}} PageProps */
 
 /** A folder without siblings opens by itself, down to this depth. */
@@ -77,7 +77,7 @@ function NextPage(props) {
 function Page(props) {
   const { prefix, from, depth, context } = props;
   /** @type {import("../api.js").Resource<{entries: Entry[], next: string | null}>} */
-  const { data, error } = useResource("tree", { prefix, from, revision: context.revision }, { generation: context.generation });
+  const { data, error } = useResource("tree", { prefix, from, revision: context.revision, stale: context.stale }, { generation: context.generation });
   const first = depth === 0 && !from;
   if (!data) {
     if (!first) return div({ class: "row more", style: { "--depth": depth } }, error?.message ?? "Loading…");
