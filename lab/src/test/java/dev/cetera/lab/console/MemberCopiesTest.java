@@ -2,16 +2,22 @@ package dev.cetera.lab.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.client.Auth;
 import dev.cetera.client.Client;
+import dev.cetera.client.KeyRange;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.TestScope;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Reads of a copy through a client of two members at different revisions. They are separate clusters, of which one
-/// has a prefix of the other's history. [ConsoleOutageInteropTest] covers a real loss of the quorum.
+/// The console's reads of a member's copy, without a browser. The shared console reaches two members at different
+/// revisions. They are separate clusters, of which one has a prefix of the other's history.
 class MemberCopiesTest {
     @RegisterExtension
     static final TestScope SCOPE = new TestScope();
@@ -71,6 +77,46 @@ class MemberCopiesTest {
         assertThat(console.get("value", "key", "/a", "stale", 0).statusCode()).isEqualTo(400);
         assertThat(console.get("value", "key", "/a", "stale", 8).body())
                 .contains("UNAVAILABLE", "no reachable member has revision 8");
+    }
+
+    @Test
+    void withoutAQuorumOnlyRequestsThatNameTheCopyReadIt() throws Exception {
+        var flags = new String[] {"--name=survivor", "--bcrypt-cost=4", "--initial-cluster-release=latest"};
+        try (var member = LocalMember.start(SCOPE.directory().resolve("survivor"), flags);
+                var anonymous = Client.connect(member.endpoint())) {
+            anonymous.kv().put("/app/key", "readable");
+            anonymous.kv().put("/other", "not readable");
+            var auth = anonymous.auth();
+            for (var name : List.of("root", "app")) {
+                auth.addUser(name, "password");
+                auth.addRole(name);
+                auth.grantRole(name, name);
+            }
+            auth.grantPermission("app", new Auth.Permission(Auth.Access.READ, KeyRange.prefix("/app/")));
+            auth.enable();
+            try (var root = anonymous.as("root", "password");
+                    var app = anonymous.as("app", "password");
+                    var silentPeer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                    var restricted = new ConsoleApi(app, false, Duration.ofSeconds(2))) {
+                // The second voter never starts.
+                root.cluster().add(List.of("http://127.0.0.1:" + silentPeer.getLocalPort()));
+
+                assertThat(restricted.get("value", "key", "/app/key").body()).contains("UNAVAILABLE");
+                // The console has never read this user's permissions.
+                assertThat(restricted.read("copy").toString())
+                        .isEqualTo("{\"copy\":{\"member\":\"survivor\",\"revision\":3}}");
+                assertThat(restricted
+                                .read("tree", "prefix", "/app/", "stale", 3)
+                                .toString())
+                        .contains("/app/key");
+                assertThat(restricted
+                                .read("value", "key", "/app/key", "stale", 3)
+                                .toString())
+                        .contains("readable");
+                assertThat(restricted.get("value", "key", "/other", "stale", 3).body())
+                        .contains("NO_PERMISSION");
+            }
+        }
     }
 
     @Test
