@@ -202,9 +202,6 @@ default_heap() {
     *MaxHeapFreeRatio=*) ;;
     *MinHeapFreeRatio=*) jvm+=(-XX:MaxHeapFreeRatio=70) ;;
   esac
-  # What survives two collections, such as the index's blocks, is promoted. G1 leaves a tenth of the heap for the copies of
-  # survivors, and otherwise enlarges the heap until they fit there. The JVM does not start with an initial threshold above this.
-  if [[ $users_options != *Tenur* && ${users_collector:--XX:+UseG1GC} == -XX:+UseG1GC ]]; then tune -XX:MaxTenuringThreshold=1; fi
   # The periodic collection would stop the member.
   case $users_options in *-XX:-ExplicitGCInvokesConcurrent*) jvm+=(-Dcetera.gc.interval=0) ;; esac
   # The rest of the memory is for the JVM itself, network buffers and the page cache. Below about 330 MiB they need more of it.

@@ -231,10 +231,6 @@ class ScriptsTest {
                 .containsSubsequence("MaxHeapFreeRatio=55", "MaxHeapFreeRatio=70");
         assertThat(launch("CETERA_JAVA_OPTS=-XX:-ExplicitGCInvokesConcurrent", "cetera"))
                 .containsSubsequence("cetera.gc.interval=120", "cetera.gc.interval=0");
-        assertThat(launch("", "cetera")).contains("MaxTenuringThreshold=1");
-        for (var option : new String[] {"-XX:InitialTenuringThreshold=7", "-XX:+NeverTenure", "-XX:+UseParallelGC"}) {
-            assertThat(launch("JAVA_TOOL_OPTIONS=" + option, "cetera")).doesNotContain("MaxTenuringThreshold");
-        }
     }
 
     @Test
