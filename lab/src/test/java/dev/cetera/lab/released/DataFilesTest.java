@@ -115,7 +115,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// - `6b7a59f8/3.4` to `3.6` have that release.
 /// - `00a95e71` and `257a48b1` have release 3.7 and `--autopilot`. Their continuous backups are encrypted, and so have
 ///   format 2, whose objects are the same in S3. `257a48b1` also had `--catch-up-wal-bytes`, for its `wal-history`.
-/// - `3d4bf894`, `cf4599a7`, `738051a7` and `edd2b6e3` were made like `257a48b1`.
+/// - `3d4bf894`, `cf4599a7`, `738051a7`, `edd2b6e3` and `b1448aad` were made like `257a48b1`.
 /// - In `257a48b1/rebuilding`, the key index was deleted, and its rebuild with small limits was stopped in the merge.
 /// - `00a95e71/autopilot` is from a member that joined a cluster of one.
 /// - `257a48b1/cluster.pem` is from `ceteractl ca init`. Its key protects nothing.
@@ -143,7 +143,8 @@ class DataFilesTest {
             "3d4bf894/",
             "cf4599a7/",
             "738051a7/",
-            "edd2b6e3/");
+            "edd2b6e3/",
+            "b1448aad/");
 
     private static final Path RESOURCES = Path.of("src/test/resources/dev/cetera/lab/released");
     private static final String PEER_URL = "http://127.0.0.1:24401";
@@ -180,7 +181,17 @@ class DataFilesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"6b7a59f8/", "00a95e71/", "257a48b1/", "3d4bf894/", "cf4599a7/", "738051a7/", "edd2b6e3/"})
+    @ValueSource(
+            strings = {
+                "6b7a59f8/",
+                "00a95e71/",
+                "257a48b1/",
+                "3d4bf894/",
+                "cf4599a7/",
+                "738051a7/",
+                "edd2b6e3/",
+                "b1448aad/"
+            })
     void releasedContinuousBackupVerifiesAndRestoresWithAllContents(String fixtures) throws Exception {
         var backup = directory.resolve("continuous");
         unzip(Baselines.open(fixtures + "continuous.zip"), Files.createDirectory(backup));
@@ -203,7 +214,7 @@ class DataFilesTest {
     // A member ignores derived files that it cannot read, so its contents alone do not show that they open.
 
     @ParameterizedTest
-    @ValueSource(strings = {"00a95e71/", "257a48b1/", "3d4bf894/", "cf4599a7/", "738051a7/", "edd2b6e3/"})
+    @ValueSource(strings = {"00a95e71/", "257a48b1/", "3d4bf894/", "cf4599a7/", "738051a7/", "edd2b6e3/", "b1448aad/"})
     void releasedKeyIndexOpensWithoutARebuild(String fixtures) throws Exception {
         var memberDir = unzipDataDir(fixtures);
 
@@ -230,7 +241,7 @@ class DataFilesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"257a48b1/", "3d4bf894/", "cf4599a7/", "738051a7/", "edd2b6e3/"})
+    @ValueSource(strings = {"257a48b1/", "3d4bf894/", "cf4599a7/", "738051a7/", "edd2b6e3/", "b1448aad/"})
     void releasedHistoryFilesAreRead(String fixtures) throws Exception {
         var memberDir = unzipDataDir(fixtures);
 
