@@ -74,7 +74,7 @@ final class Browser implements AutoCloseable {
                 .map(folder -> new File(folder, program))
                 .filter(File::canExecute)
                 .findFirst()
-                .orElseThrow(() -> new IllegalStateException(program + " is missing; bin/test --interop installs it"));
+                .orElseThrow(() -> new IllegalStateException(program + " is missing; bin/test --release installs it"));
     }
 
     void open(String url) {
