@@ -22,14 +22,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /// `--leader-priority` on real processes. A transfer follows the wait of 600 election timeouts, which is five minutes
 /// here. The property `cetera.earlier` adds a member of an earlier build, given as the path of its program.
 @Tag("release")
 @Timeout(1800)
-@Execution(ExecutionMode.CONCURRENT)
+@Isolated("the links are proxies in this JVM, so a pause that another test causes leads to an election")
 class LeaderPriorityInteropTest {
     private static final String ELECTION_TIMEOUT = "--election-timeout=500";
     private static final Duration WAIT = Duration.ofMinutes(5);
