@@ -81,14 +81,14 @@ class LateRequestTest {
             var mutex = new Mutex(session, "m");
             stallsAfterGrant.set(true);
             mutex.lock().unlock();
-            proxy.resume(TIMEOUT);
+            proxy.resumeAbandoned(TIMEOUT);
             assertThat(direct.kv().get(KeyRange.prefix("m/")).kvs()).isEmpty();
             assertThat(mutex.tryLock()).isPresent();
 
             var election = new Election("e");
             stallsAfterGrant.set(true);
             election.campaign(session, Value.of("2")).resign();
-            proxy.resume(TIMEOUT);
+            proxy.resumeAbandoned(TIMEOUT);
             assertThat(election.leader(direct)).isEmpty();
         }
         assertThat(direct.lease().leases().ids()).isEmpty();
@@ -106,7 +106,7 @@ class LateRequestTest {
             proxy.stall();
             leader.proclaim(Value.of("2"));
             leader.proclaim(Value.of("3"));
-            proxy.resume(TIMEOUT);
+            proxy.resumeAbandoned(TIMEOUT);
             assertThat(election.leader(direct).orElseThrow().value().string()).isEqualTo("3");
         }
     }
@@ -165,7 +165,7 @@ class LateRequestTest {
             proxy.stall();
             direct.kv().put("d/ready", "");
             direct.kv().delete("d/ready");
-            proxy.resume(TIMEOUT);
+            proxy.resume();
             assertThat(entry).succeedsWithin(TIMEOUT);
         }
     }
@@ -185,7 +185,7 @@ class LateRequestTest {
                 () -> client.kv().within(Duration.ofMillis(300)).put("a", "1"));
         assertThat(failure.fate()).isEqualTo(EtcdException.Fate.UNKNOWN);
         client.close();
-        proxy.resume(TIMEOUT);
+        proxy.resumeAbandoned(TIMEOUT);
         try (var direct = Client.connect(member.endpoint())) {
             assertThat(direct.kv().get("a").count()).isEqualTo(1);
         }

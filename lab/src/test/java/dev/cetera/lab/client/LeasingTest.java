@@ -399,7 +399,7 @@ class LeasingTest {
             assertThatThrownBy(() -> owner.kv().within(Duration.ofMillis(200)).run(write))
                     .isInstanceOf(DeadlineException.class);
             await("it is known again", TIMEOUT, () -> text(owner.kv(), "k").equals(text(direct, "k")));
-            proxy.resume(TIMEOUT);
+            proxy.resumeAbandoned(TIMEOUT);
             assertThat(owner.kv().get("k").kvs()).isEqualTo(direct.get("k").kvs());
         }
     }

@@ -61,12 +61,18 @@ final class StallingProxy implements AutoCloseable {
         stall();
     }
 
-    /// Resumes forwarding, and waits until every delayed request has a response.
-    void resume(Duration timeout) {
+    /// Resumes forwarding for a client that still uses its stalled connection.
+    void resume() {
         connections.forEach(connection -> {
             connection.requestGate.countDown();
             connection.responseGate.countDown();
         });
+    }
+
+    /// Resumes forwarding, and waits until every delayed request has a response and the client has closed each
+    /// connection on which one was delayed.
+    void resumeAbandoned(Duration timeout) {
+        resume();
         Await.await(
                 "all that came late is answered",
                 timeout,
