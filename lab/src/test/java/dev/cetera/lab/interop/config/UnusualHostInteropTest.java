@@ -81,8 +81,10 @@ class UnusualHostInteropTest {
                 2001:db8::9 silent6.test
                 """);
         var _ = start(ANY_CLIENT.strip());
+        // A proxy whose first IPv6 connection is refused waits for its silent IPv4 attempt to time out.
+        awaitPorts(2379);
         var _ = start("grpc-proxy start --endpoints=silent4.test:2379 --listen-addr=127.0.0.1:2383");
-        awaitPorts(2379, 2383);
+        awaitPorts(2383);
 
         for (var endpoint : List.of("silent4.test:2379", "silent6.test:2379", "127.0.0.1:2383")) {
             assertThat(ctl("--endpoints=" + endpoint + " put key value")).contains("OK");
