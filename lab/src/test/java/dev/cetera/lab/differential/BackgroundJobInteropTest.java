@@ -130,7 +130,9 @@ class BackgroundJobInteropTest {
     void checkPerfEndsByOtherSignalsWithoutAVerdict(String name, String signal, int number) throws Exception {
         var keys = "signal/" + name + signal;
         var tool = ctl(name, 3);
-        var perl = new Program(name, List.of("perl", "-e", "system @ARGV; print qq(status $?)"), tool.environment());
+        // Under `nohup`, the tool would inherit an ignored SIGHUP.
+        var script = "$SIG{HUP} = 'DEFAULT'; system @ARGV; print qq(status $?)";
+        var perl = new Program(name, List.of("perl", "-e", script), tool.environment());
         var parent = launch(perl.withFlags(tool.command().toArray(String[]::new)), "check perf --prefix=" + keys);
         await(
                 "the check writes",
