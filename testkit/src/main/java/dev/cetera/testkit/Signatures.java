@@ -11,15 +11,11 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.ProtocolMessageEnum;
-import java.io.IOException;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
 import java.lang.reflect.TypeVariable;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -28,7 +24,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -84,19 +79,6 @@ public final class Signatures {
             facts.forEach(fact -> lines.add(INDENT + fact.replaceAll(prefixes, "")));
         });
         return lines;
-    }
-
-    /// Returns the breaks of `roots` against the baseline `java-api.txt` in the package of a test, and writes the
-    /// current listing to `target/released`.
-    public static List<String> breakingChangesOf(Class<?> test, Class<?>... roots)
-            throws IOException, ReflectiveOperationException {
-        var current = of(Stream.of(roots).map(Class::getName).toList(), test.getClassLoader());
-        Files.write(Files.createDirectories(Path.of("target", "released")).resolve("java-api.txt"), current);
-        try (var in = Objects.requireNonNull(test.getResourceAsStream("java-api.txt"))) {
-            var baseline = new String(in.readAllBytes(), StandardCharsets.UTF_8);
-            return breakingChanges(
-                    baseline.lines().filter(line -> !line.startsWith("#")).toList(), current);
-        }
     }
 
     /// Returns one message for each change that can break a program written against `released`.

@@ -16,8 +16,11 @@ import dev.cetera.console.service.Importer;
 import dev.cetera.console.service.Revisions;
 import dev.cetera.testkit.TestScope;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -129,6 +132,20 @@ class ConsoleKeysTest {
     private static Map<Key, Value> contents(String prefix) {
         return client.kv().get(KeyRange.prefix(prefix)).kvs().stream()
                 .collect(Collectors.toMap(pair -> pair.key().without(prefix.length()), KeyValue::value));
+    }
+
+    @Test
+    void aReleasedExportImportsWhole() throws Exception {
+        var file = Files.readString(Path.of("src/test/resources/dev/cetera/lab/released/1d39273d/console-export.json"));
+
+        assertThat(console.upload("import", file, "prefix", "released/", "revision", ANY_REVISION, "existing", "KEEP"))
+                .contains("\"done\":true");
+
+        assertThat(count("released/")).isEqualTo(5);
+        assertThat(Stream.of("app/config", "leased/a", "leased/b", "txn/a", "txn/b"))
+                .map(key -> HexFormat.of()
+                        .formatHex(getKeyValue("released/" + key).value().bytes()))
+                .containsExactly("7635", "31", "32", "31", "00ff");
     }
 
     @Test

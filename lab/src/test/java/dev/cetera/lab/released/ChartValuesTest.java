@@ -1,5 +1,6 @@
 package dev.cetera.lab.released;
 
+import dev.cetera.testkit.ReleasedApi;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,14 +10,14 @@ import org.junit.jupiter.api.Test;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
-/// The values of the released Helm charts keep their names and defaults.
+/// The values of the released Helm chart keep their names and defaults.
 class ChartValuesTest {
     @Test
     void releasedValuesKeepTheirNamesAndDefaults() throws IOException {
         var text = Files.readString(Path.of("../packaging/helm/cetera/values.yaml"));
         var values = new Load(LoadSettings.builder().build()).loadFromString(text);
 
-        Baselines.assertStillPresent("chart-values.txt", leaves("", values).toList());
+        ReleasedApi.assertStillPresent("chart-values", leaves("", values).toList());
     }
 
     private static Stream<String> leaves(String path, Object value) {

@@ -3,6 +3,7 @@ package dev.cetera.lab.released;
 import dev.cetera.config.CommandLine;
 import dev.cetera.ctl.command.Commands;
 import dev.cetera.ctl.line.Command;
+import dev.cetera.testkit.ReleasedApi;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,7 +13,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/// The server flags, environment variables, configuration file keys and `ceteractl` commands of the released commits
+/// The server flags, environment variables, configuration file keys and `ceteractl` commands of the released commit
 /// keep their names, types and defaults. Help texts are not pinned.
 class CommandLinesTest {
     private static final Pattern EXPECTED_TYPE = Pattern.compile("cannot unmarshal .* of type ([\\w.\\[\\]]+)");
@@ -20,12 +21,12 @@ class CommandLinesTest {
 
     @Test
     void releasedServerFlagsKeepTheirNamesTypesAndDefaults() throws Exception {
-        Baselines.assertStillPresent("server-settings.txt", serverSettings());
+        ReleasedApi.assertStillPresent("server-settings", serverSettings());
     }
 
     @Test
     void releasedCeteractlCommandsAndFlagsAreUnchanged() throws Exception {
-        Baselines.assertStillPresent("ceteractl.txt", commands("ceteractl", Commands.ROOT));
+        ReleasedApi.assertStillPresent("ceteractl", commands("ceteractl", Commands.ROOT));
     }
 
     private static List<String> commands(String path, Command<?> command) {

@@ -37,6 +37,7 @@ import dev.cetera.node.bootstrap.FormerMembers;
 import dev.cetera.node.snapshot.WalHistoryFile;
 import dev.cetera.recovery.RecoveryFiles;
 import dev.cetera.schema.Backend;
+import dev.cetera.testkit.ReleasedApi;
 import dev.cetera.tls.MemberCertificates;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -115,7 +116,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// - `6b7a59f8/3.4` to `3.6` have that release.
 /// - `00a95e71` and `257a48b1` have release 3.7 and `--autopilot`. Their continuous backups are encrypted, and so have
 ///   format 2, whose objects are the same in S3. `257a48b1` also had `--catch-up-wal-bytes`, for its `wal-history`.
-/// - `3d4bf894`, `cf4599a7`, `738051a7`, `edd2b6e3` and `b1448aad` were made like `257a48b1`.
+/// - `3d4bf894`, `cf4599a7`, `738051a7`, `edd2b6e3`, `b1448aad` and `1d39273d` were made like `257a48b1`.
 /// - In `257a48b1/rebuilding`, the key index was deleted, and its rebuild with small limits was stopped in the merge.
 /// - `00a95e71/autopilot` is from a member that joined a cluster of one.
 /// - `257a48b1/cluster.pem` is from `ceteractl ca init`. Its key protects nothing.
@@ -128,6 +129,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// `cf4599a7`, `dropped-cas-rotating` is from loading only that file, and `dropped-cas` from loading only its new CA.
 ///
 /// `738051a7/former-members` is from `--force-new-cluster` on one of two members, and `removed` from the other.
+///
+/// `1d39273d/console-export.json` is the console's export of all keys at revision 11. The interrupted move of that
+/// commit is with `MoveRecordTest` in `ctl`.
 ///
 /// Never regenerate these fixtures with newer code. Add new ones for a later release.
 @Timeout(120)
@@ -144,7 +148,12 @@ class DataFilesTest {
             "cf4599a7/",
             "738051a7/",
             "edd2b6e3/",
-            "b1448aad/");
+            "b1448aad/",
+            "1d39273d/");
+
+    static final List<String> WITH_BACKUP = since("6b7a59f8/");
+    static final List<String> WITH_INDEX = since("00a95e71/");
+    static final List<String> WITH_HISTORY = since("257a48b1/");
 
     private static final Path RESOURCES = Path.of("src/test/resources/dev/cetera/lab/released");
     private static final String PEER_URL = "http://127.0.0.1:24401";
@@ -152,6 +161,10 @@ class DataFilesTest {
 
     @TempDir
     Path directory;
+
+    private static List<String> since(String first) {
+        return FIXTURES.subList(FIXTURES.indexOf(first), FIXTURES.size());
+    }
 
     /// Prints the contents of the member that listens on the given loopback port.
     public static void main(String[] args) {
@@ -170,7 +183,7 @@ class DataFilesTest {
     @FieldSource("FIXTURES")
     void releasedSnapshotRestoresWithAllContents(String fixtures) throws Exception {
         var backup = directory.resolve("backup.db");
-        try (var in = new GZIPInputStream(Baselines.open(fixtures + "backup.db.gz"))) {
+        try (var in = new GZIPInputStream(Fixtures.open(fixtures + "backup.db.gz"))) {
             Files.copy(in, backup);
         }
         var data = directory.resolve("data");
@@ -181,20 +194,10 @@ class DataFilesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "6b7a59f8/",
-                "00a95e71/",
-                "257a48b1/",
-                "3d4bf894/",
-                "cf4599a7/",
-                "738051a7/",
-                "edd2b6e3/",
-                "b1448aad/"
-            })
+    @FieldSource("WITH_BACKUP")
     void releasedContinuousBackupVerifiesAndRestoresWithAllContents(String fixtures) throws Exception {
         var backup = directory.resolve("continuous");
-        unzip(Baselines.open(fixtures + "continuous.zip"), Files.createDirectory(backup));
+        unzip(Fixtures.open(fixtures + "continuous.zip"), Files.createDirectory(backup));
         var identity = "--identity=" + IDENTITY;
         var data = directory.resolve("data");
 
@@ -214,7 +217,7 @@ class DataFilesTest {
     // A member ignores derived files that it cannot read, so its contents alone do not show that they open.
 
     @ParameterizedTest
-    @ValueSource(strings = {"00a95e71/", "257a48b1/", "3d4bf894/", "cf4599a7/", "738051a7/", "edd2b6e3/", "b1448aad/"})
+    @FieldSource("WITH_INDEX")
     void releasedKeyIndexOpensWithoutARebuild(String fixtures) throws Exception {
         var memberDir = unzipDataDir(fixtures);
 
@@ -241,7 +244,7 @@ class DataFilesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"257a48b1/", "3d4bf894/", "cf4599a7/", "738051a7/", "edd2b6e3/", "b1448aad/"})
+    @FieldSource("WITH_HISTORY")
     void releasedHistoryFilesAreRead(String fixtures) throws Exception {
         var memberDir = unzipDataDir(fixtures);
 
@@ -361,8 +364,8 @@ class DataFilesTest {
     void ceteractlPrintsItsReleasedOutput() throws Exception {
         unzipDataDir("6b7a59f8/");
         var backup = Files.createDirectory(directory.resolve("continuous"));
-        unzip(Baselines.open("6b7a59f8/continuous.zip"), backup);
-        var released = Baselines.read("ceteractl-output.txt");
+        unzip(Fixtures.open("6b7a59f8/continuous.zip"), backup);
+        var released = ReleasedApi.section("ceteractl-output");
         var current = new ArrayList<String>();
         try (var member = start(directory)) {
             member.awaitServing(30_000);
@@ -383,14 +386,13 @@ class DataFilesTest {
                 }
             }
         }
-        Baselines.writeListing("ceteractl-output.txt", current);
-        assertThat(current).containsExactlyElementsOf(released);
+        ReleasedApi.assertUnchanged("ceteractl-output", current);
     }
 
     private static List<String> expected(String fixtures, String name) throws IOException {
         // RoleGet lists the implicit permission of root only from release 3.6.
         boolean listsRootPermission = !fixtures.endsWith("/3.4/") && !fixtures.endsWith("/3.5/");
-        return Baselines.read((fixtures.equals("441248d/") ? fixtures : "6b7a59f8/") + name).stream()
+        return Fixtures.read((fixtures.equals("441248d/") ? fixtures : "6b7a59f8/") + name).stream()
                 .map(line -> line.startsWith("role root:") && !listsRootPermission ? "role root: []" : line)
                 .toList();
     }
@@ -407,7 +409,7 @@ class DataFilesTest {
 
     /// Returns the directory `member`.
     private Path unzipDataDir(String fixtures) throws IOException {
-        unzip(new GZIPInputStream(Baselines.open(fixtures + "data-dir.zip.gz")), directory);
+        unzip(new GZIPInputStream(Fixtures.open(fixtures + "data-dir.zip.gz")), directory);
         return directory.resolve("member");
     }
 

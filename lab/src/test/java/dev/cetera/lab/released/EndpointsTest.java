@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.config.Config;
 import dev.cetera.embed.Cetera;
+import dev.cetera.testkit.ReleasedApi;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -34,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/// An embedded member still serves every HTTP route and gRPC method of the released commits. Request bodies are
+/// An embedded member still serves every HTTP route and gRPC method of the released commit. Request bodies are
 /// malformed on purpose, because it only matters whether a request reaches a handler.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EndpointsTest {
@@ -85,7 +86,7 @@ class EndpointsTest {
         try (var http =
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
             var missing = new ArrayList<String>();
-            for (var route : Baselines.read("http-routes.txt")) {
+            for (var route : ReleasedApi.section("http-routes")) {
                 if (status(http, route) == 404) {
                     missing.add(route);
                 }
@@ -103,7 +104,7 @@ class EndpointsTest {
                 .usePlaintext()
                 .build();
         try {
-            assertThat(Baselines.read("grpc-methods.txt"))
+            assertThat(ReleasedApi.section("grpc-methods"))
                     .allSatisfy(method -> assertThat(status(channel, method))
                             .isNotIn(Status.Code.UNIMPLEMENTED, Status.Code.UNAVAILABLE));
             assertThat(status(channel, "etcdserverpb.KV/Unknown")).isEqualTo(Status.Code.UNIMPLEMENTED);

@@ -1,9 +1,8 @@
 package dev.cetera.lab.released;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.cetera.api.Refusal;
 import dev.cetera.client.Client;
+import dev.cetera.testkit.ReleasedApi;
 import dev.cetera.testkit.Signatures;
 import java.lang.module.ModuleDescriptor.Exports;
 import java.lang.module.ModuleFinder;
@@ -12,17 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Programs written against the Java API of a released commit still compile and link. [Signatures] defines the rules.
+/// Programs written against the released Java API still compile and link. [Signatures] defines the rules.
 class JavaApiTest {
-    private static final String BASELINE = "java-api.txt";
-
     @Test
     void theReleasedApiIsIntact() throws Exception {
-        var current = listing();
-        Baselines.writeListing(BASELINE, current);
-
-        assertThat(Signatures.breakingChanges(Baselines.read(BASELINE), current))
-                .isEmpty();
+        ReleasedApi.assertCompatible("java-api", listing());
     }
 
     private static List<String> listing() throws Exception {
