@@ -23,10 +23,10 @@ jobs:
     timeout-minutes: ${{ github.event_name == 'schedule' && 240 || 90 }}
     # The tests use Debian 12's etcd 3.4, and create mount and network namespaces.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init --volume /tmp
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v6
         with:
           # The release tier compiles an earlier client.
           fetch-depth: 0
@@ -39,16 +39,16 @@ jobs:
           distribution: temurin
           java-version: ${{ steps.newest.outputs.jdk || 25 }}
       # In a container, Maven's home is root's, and $HOME is another directory.
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: |
             /root/.m2/repository
-            ~/.cache/cetera/reference
-          key: ${{ matrix.command }}-${{ hashFiles('**/pom.xml', 'bin/reference', 'lab/reference/**') }}
+            ~/.cache/cetera
+          key: ${{ matrix.command }}-${{ hashFiles('**/pom.xml', 'bin/install.sh', 'bin/reference', 'lab/reference/**') }}
           restore-keys: ${{ matrix.command }}-
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v6
         with:
-          node-version: 22
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -1,6 +1,9 @@
 module cetera/lab/reference/etcd-3.4
 
-go 1.26.0
+go 1.27.0
+
+// The runtime defaults of the other reference programs.
+godebug default=go1.26
 
 // The client reports 3.4.13. The tags of 3.4 are not valid versions of this module.
 require go.etcd.io/etcd v0.5.0-alpha.5.0.20200910180754-dd1b699fc489

@@ -1,6 +1,9 @@
 module cetera/lab/reference/etcd-3.5
 
-go 1.26.0
+go 1.27.0
+
+// The runtime defaults with which etcd is released.
+godebug default=go1.26
 
 tool go.etcd.io/etcd/server/v3
 

@@ -77,7 +77,7 @@ func main() {
 func (g *generator) run(line string, results *recorder) error {
 	name, rest, _ := strings.Cut(line, " ")
 	var args []int
-	for _, word := range strings.Fields(rest) {
+	for word := range strings.FieldsSeq(rest) {
 		number, err := strconv.Atoi(word)
 		if err != nil {
 			return err
