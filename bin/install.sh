@@ -40,6 +40,38 @@ install_jdk() {
   apt_install "openjdk-$1-jdk-headless" || conda_install "$2" "openjdk=$1"
 }
 
+# The Maven that is fetched for a machine with an older one, and the SHA-512 of its archive.
+maven_version=3.10.3
+maven_sha512=7d3df2acfb4fd2a6e0e2bd19509e336484cc7c205e6c26bdba4cf5656a6513ee64d97e8de0350eb484b8e905c9b4b0058b9a14086293fed788599b593a3c16ff
+
+# Makes `mvn` Maven 3.10 or newer, also for the programs that tests start: the machine's, or else one below directory $1.
+find_maven() {
+  local home=$1/apache-maven-$maven_version current='Apache Maven (3\.[1-9][0-9]|[4-9])\.'
+  if command -v mvn >/dev/null && [[ $(mvn --batch-mode --version 2>/dev/null) =~ $current ]]; then return 0; fi
+  [ -x "$home/bin/mvn" ] || install_maven "$home" ||
+    die "Cetera needs Maven 3.10 or newer. Put it on the PATH, or any older Maven, which then fetches it."
+  export PATH=$home/bin:$PATH
+}
+
+# Installs Maven into directory $1. An older Maven downloads it and shares its settings, so mirrors and proxies apply.
+install_maven() (
+  local staging settings archive=apache-maven-$maven_version-bin.tar.gz
+  command -v mvn >/dev/null || apt_install maven || return 1
+  echo "fetching Maven $maven_version into $1" >&2
+  mkdir -p "${1%/*}" && staging=$(mktemp -d "$1.XXXXXX") || return 1
+  trap 'rm -rf "$staging"' EXIT
+  cd "$staging" || return 1
+  mvn --batch-mode --quiet org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy \
+    "-Dartifact=org.apache.maven:apache-maven:$maven_version:tar.gz:bin" -DoutputDirectory=. </dev/null >&2 || return 1
+  sha512sum --check --status <<<"$maven_sha512  $archive" ||
+    die "$archive has a wrong SHA-512. Delete it from Maven's local repository, and check the mirror."
+  tar -xzf "$archive" || return 1
+  settings=$(mvn --batch-mode --version | sed -n 's/^Maven home: //p')/conf/settings.xml
+  [ ! -f "$settings" ] || ln -sf "$(readlink -f "$settings")" "apache-maven-$maven_version/conf/settings.xml"
+  # Another checkout may have installed it meanwhile.
+  mv -T "apache-maven-$maven_version" "$1" 2>/dev/null || [ -x "$1/bin/mvn" ]
+)
+
 # Installs the Debian packages of the given programs that are missing, or says which they are.
 install_missing() {
   local packages=() had_server=yes program

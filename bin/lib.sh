@@ -66,11 +66,9 @@ find_jdk() {
 # Runs Maven under the JDK that was found.
 # A build is too short for C2 to pay off, unless it runs the analyzers; `maven_compiler` then has other options.
 maven() {
-  if ! command -v mvn >/dev/null; then
-    # shellcheck source=bin/install.sh
-    . "$root/bin/install.sh"
-    apt_install maven || die "Maven is needed to build Cetera: apt-get install maven (3.8 or newer)."
-  fi
+  # shellcheck source=bin/install.sh
+  . "$root/bin/install.sh"
+  find_maven "$cache_dir"
   MAVEN_OPTS="-XX:+UseParallelGC ${maven_compiler--XX:TieredStopAtLevel=1} ${MAVEN_OPTS:-}" \
     mvn -B -ntp -Dstyle.color=never -f "$root/pom.xml" "$@"
 }

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// What the launcher scripts, such as `bin/cetera`, do before they start Java.
@@ -139,6 +140,50 @@ class ScriptsTest {
                 find_jdk
                 """)).contains("Cetera needs a JDK 99").endsWith("exit 1");
         assertThat(root.resolve("cache/jdk-99")).doesNotExist();
+    }
+
+    /// Puts a Maven of `$version` on the `PATH`. Its download is an archive with a Maven that prints `fetched`.
+    private static final String FAKE_MAVEN = """
+            . bin/install.sh
+            mkdir -p path old/conf "apache-maven-$maven_version"/{bin,conf}
+            echo mirror >old/conf/settings.xml
+            echo 'echo fetched' >"apache-maven-$maven_version/bin/mvn"
+            archive=$root/apache-maven-$maven_version-bin.tar.gz
+            echo "if [ \\$2 = --version ]; then echo 'Maven home: $root/old'; echo 'Apache Maven $version'
+              else cp $archive .; fi" >path/mvn
+            chmod +x path/mvn apache-maven-*/bin/mvn
+            tar -czf "$archive" "apache-maven-$maven_version"
+            PATH=$root/path:$PATH
+            """;
+
+    @ParameterizedTest
+    @CsvSource({"3.8.7, true", "3.9.16, true", "3.10.0, false", "3.11.2, false", "4.0.0, false"})
+    void onlyAnOlderMavenFetchesTheRequiredOne(String version, boolean fetches) throws Exception {
+        assertThat(run("version=" + version + "\n" + FAKE_MAVEN + """
+                        maven_sha512=$(sha512sum <"$archive" | cut -d ' ' -f 1)
+                        find_maven "$root/cache"
+                        rm "$archive"
+                        find_maven "$root/cache"
+                        mvn --batch-mode --version
+                        """))
+                .endsWith((fetches ? "fetched" : "Apache Maven " + version) + "\nexit 0");
+    }
+
+    @Test
+    void theFetchedMavenHasTheSettingsOfTheOlderOne() throws Exception {
+        assertThat(run("version=3.9.9\n" + FAKE_MAVEN + """
+                        maven_sha512=$(sha512sum <"$archive" | cut -d ' ' -f 1)
+                        find_maven "$root/cache"
+                        cat cache/*/conf/settings.xml
+                        """)).endsWith("mirror\nexit 0");
+    }
+
+    @Test
+    void aMavenWithAnotherHashIsNotInstalled() throws Exception {
+        assertThat(run("version=3.9.9\n" + FAKE_MAVEN + "find_maven \"$root/cache\""))
+                .contains("has a wrong SHA-512")
+                .endsWith("exit 1");
+        assertThat(root.resolve("cache")).isEmptyDirectory();
     }
 
     private static final String FAKE_APT = """
