@@ -55,7 +55,6 @@
     <cetera.leaks.stacks>false</cetera.leaks.stacks>
 
     <grpc.version>1.86.0</grpc.version>
-    <grpc.generator.version>1.83.1</grpc.generator.version>
     <netty.version>4.2.22.Final</netty.version>
     <guava.version>33.8.0-android</guava.version>
     <protobuf.version>4.37.1</protobuf.version>
@@ -65,11 +64,12 @@
     <protobuf.client.version>3.25.9</protobuf.client.version>
     <gson.version>2.15.0</gson.version>
     <bcrypt.version>0.10.2</bcrypt.version>
-    <jose.version>10.11.1</jose.version>
-    <awssdk.version>2.61.7</awssdk.version>
+    <jose.version>10.11.2</jose.version>
+    <awssdk.version>2.61.10</awssdk.version>
     <slf4j.version>2.0.20</slf4j.version>
     <jagged.version>1.0.0</jagged.version>
     <datasketches.version>9.1.0</datasketches.version>
+    <!-- The gRPC sender of later releases cannot be obtained. -->
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <opentelemetry.proto.version>1.11.0-alpha</opentelemetry.proto.version>
     <snakeyaml.version>3.2</snakeyaml.version>
@@ -80,7 +80,7 @@
     <accp.classifier>linux-x86_64</accp.classifier>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <errorprone.version>2.52.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
     <palantir.version>2.103.0</palantir.version>
     <junit.version>6.1.3</junit.version>
@@ -225,7 +225,7 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.3</version>
+          <version>5.1.14</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -235,17 +235,17 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -278,7 +278,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-antrun-plugin</artifactId>
-          <version>3.1.0</version>
+          <version>3.2.0</version>
           <executions>
             <execution>
               <!-- For the modules that bin/ starts. Removes ACCP's signature, because the AOT cache omits signed jars.
@@ -333,7 +333,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <groups>${cetera.test.tags}</groups>
             <!-- The parallel collector needs less CPU time than G1. With this -Xmx it reports a heap of 2 GiB.
@@ -364,10 +364,10 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.3</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
-            <id>require-jdk-25</id>
+            <id>require-tools</id>
             <goals>
               <goal>enforce</goal>
             </goals>
@@ -377,6 +377,10 @@
                   <version>[25,)</version>
                   <message>Cetera needs JDK 25 or newer, and Maven runs on ${java.version}: set JAVA_HOME, or run bin/test.</message>
                 </requireJavaVersion>
+                <requireMavenVersion>
+                  <version>[3.10,)</version>
+                  <message>Cetera needs Maven 3.10 or newer, and this is ${maven.version}. bin/cetera and bin/test fetch it into ~/.cache/cetera/apache-maven-*: put its bin first on the PATH.</message>
+                </requireMavenVersion>
               </rules>
             </configuration>
           </execution>
@@ -475,7 +479,7 @@
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
             <artifactId>spotless-maven-plugin</artifactId>
-            <version>3.11.0</version>
+            <version>3.12.0</version>
             <configuration>
               <java>
                 <includes>
@@ -534,7 +538,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <executions>
               <execution>
                 <id>sources</id>

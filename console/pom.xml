@@ -34,20 +34,21 @@
     <dependency>
       <groupId>org.webjars.npm</groupId>
       <artifactId>preact</artifactId>
-      <!-- The later WebJars, up to 10.28.0, have CVE-2026-22028. -->
+      <!-- The later WebJars have CVE-2026-22028. The last is 10.28.0, and no release with the fix has one. -->
       <version>10.26.4</version>
       <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>org.webjars.npm</groupId>
       <artifactId>uplot</artifactId>
+      <!-- The later releases have no WebJar. -->
       <version>1.6.30</version>
       <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>org.webjars.npm</groupId>
       <artifactId>d3-hierarchy</artifactId>
-      <version>3.1.2</version>
+      <version>3.1.3</version>
       <scope>runtime</scope>
     </dependency>
     <dependency>

@@ -70,7 +70,7 @@ repack_jar() {
   # Of a WebJar the console serves only ES modules and style sheets.
   if [ -d "$classes/META-INF/resources/webjars" ]; then
     find "$classes/META-INF/resources/webjars" -type f ! -name LICENSE ! -name '*.module.js' ! -name '*.esm.js' ! -name '*.css' \
-      ! -path '*/d3-hierarchy/*/src/*' -delete
+      ! -name d3-hierarchy.mjs -delete
   fi
   # Of Google's common messages, gRPC refers only to com.google.rpc.
   if [[ $2 == proto-google-common-protos-* ]]; then

@@ -16,12 +16,13 @@ import org.jspecify.annotations.Nullable;
 final class Assets {
     /// Matches an asset path. No segment may start with a dot, which prevents directory traversal.
     private static final Pattern PATH =
-            Pattern.compile("(?:/lib/(preact|uplot|d3-hierarchy))?((?:/\\w[\\w.-]{0,60}){1,5}\\.(html|js|css|svg))");
+            Pattern.compile("(?:/lib/(preact|uplot|d3-hierarchy))?((?:/\\w[\\w.-]{0,60}){1,5}\\.(html|m?js|css|svg))");
 
     private static final Pattern IMPORT_MAP = Pattern.compile("(?s)<script type=\"importmap\">(.*?)</script>");
     private static final Map<String, String> CONTENT_TYPES = Map.of(
             "html", "text/html; charset=utf-8",
             "js", "text/javascript; charset=utf-8",
+            "mjs", "text/javascript; charset=utf-8",
             "css", "text/css; charset=utf-8",
             "svg", "image/svg+xml");
 

@@ -33,7 +33,7 @@ abstract class ClientPackaging {
     private static final Path SOURCES = Path.of("src/test/applications").toAbsolutePath();
     private static final String SHADE = """
             <plugin>
-              <artifactId>maven-shade-plugin</artifactId><version>3.6.1</version>
+              <artifactId>maven-shade-plugin</artifactId><version>3.6.2</version>
               <executions><execution><goals><goal>shade</goal></goals></execution></executions>
             </plugin>
             """;

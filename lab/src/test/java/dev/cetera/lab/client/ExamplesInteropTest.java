@@ -142,6 +142,12 @@ class ExamplesInteropTest {
         assertThat(maven(project, Map.of(), java17, "test", "-Dtest=PartitionTest"))
                 .contains("Tests run: 1, Failures: 0, Errors: 0, Skipped: 0");
 
+        // The second run has the oldest supported major version of JUnit.
+        var pom = project.resolve("pom.xml");
+        var withJUnit5 =
+                Files.readString(pom).replaceFirst("(junit-jupiter</artifactId>\\s*<version>)[^<]+", "$15.14.5");
+        assertThat(withJUnit5).contains(">5.14.5<");
+        Files.writeString(pom, withJUnit5);
         var cetera = Program.underTest();
         var installed = new HashMap<>(cetera.environment());
         installed.put("CETERA_HOME", ROOT.toString());

@@ -22,6 +22,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -94,8 +96,11 @@ class ConsoleServerTest {
         assertThat(readOnly.sendRaw("GET /", hostHeader))
                 .contains("default-src 'none'", "frame-ancestors 'none'", "require-trusted-types-for", "nosniff")
                 .doesNotContain("unsafe-", readOnly.url().getFragment());
-        assertThat(readOnly.sendRaw("GET /lib/preact/dist/preact.module.js", hostHeader))
-                .startsWith(OK);
+        var libraries = Pattern.compile("/lib/[^\"]+").matcher(readOnly.sendRaw("GET /", hostHeader));
+        assertThat(libraries.results().map(MatchResult::group))
+                .isNotEmpty()
+                .allSatisfy(path ->
+                        assertThat(readOnly.sendRaw("GET " + path, hostHeader)).startsWith(OK));
         for (var path : List.of("/views/../main.js", "/%2e%2e/web/main.js", "/../Assets.class", "/missing.js")) {
             assertThat(readOnly.sendRaw("GET " + path, hostHeader)).startsWith("HTTP/1.1 404");
         }
