@@ -18,7 +18,6 @@ import dev.cetera.tls.AllowedNames;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TlsPolicy;
-import dev.cetera.version.StartupResponse;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -229,20 +228,6 @@ class V2ProxyTest {
             clientUrls.add(serve(V2ProxyTest::echo));
             assertThat(send(awaitEndpoints(proxy), "PUT", "/k").statusCode()).isEqualTo(201);
         }
-    }
-
-    @Test
-    void aWriteSkipsMembersThatAreStarting() throws Exception {
-        var requestCount = new AtomicInteger();
-        HttpHandler startingHandler = exchange -> {
-            requestCount.incrementAndGet();
-            exchange.getResponseHeaders().add(StartupResponse.HEADER, "1");
-            respond(exchange, 503, StartupResponse.REASON);
-        };
-        clientUrls.addAll(List.of(serve(startingHandler), serve(startingHandler)));
-        assertThat(send(startAndAwaitEndpoints(), "POST", "/v2/keys/queue").statusCode())
-                .isEqualTo(502);
-        assertThat(requestCount).hasValue(2);
     }
 
     @Test

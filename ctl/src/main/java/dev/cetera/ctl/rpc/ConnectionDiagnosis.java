@@ -3,7 +3,6 @@ package dev.cetera.ctl.rpc;
 import dev.cetera.client.call.ConnectFailures;
 import dev.cetera.endpoint.EndpointAddress;
 import dev.cetera.endpoint.Hosts;
-import dev.cetera.version.StartupResponse;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -36,9 +35,11 @@ public final class ConnectionDiagnosis {
     private static final byte[] HTTP2_PREFACE =
             "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0".getBytes(StandardCharsets.ISO_8859_1);
 
+    static final String STARTING = "the member is starting, or waits for a quorum";
+
     private static final String NO_RESPONSE_MESSAGE =
-            "accepts connections but does not respond; it hangs, or " + StartupResponse.REASON;
-    private static final String CLOSED_IN_HANDSHAKE = ConnectFailures.WITHOUT_TLS + ", or " + StartupResponse.REASON;
+            "accepts connections but does not respond; it hangs, or " + STARTING;
+    private static final String CLOSED_IN_HANDSHAKE = ConnectFailures.WITHOUT_TLS + ", or " + STARTING;
     private static final int LENGTH_BYTES = 3;
     private static final int SETTINGS = 4;
 
@@ -172,8 +173,7 @@ public final class ConnectionDiagnosis {
                 return Optional.empty();
             }
             if (response.length == 0 && !usesTls()) {
-                return Optional.of(
-                        StartupResponse.REASON + "; or " + connectFailures().explainClose());
+                return Optional.of(STARTING + "; or " + connectFailures().explainClose());
             }
         } catch (SocketTimeoutException e) {
             return Optional.of(NO_RESPONSE_MESSAGE);

@@ -5,7 +5,6 @@ import dev.cetera.ctl.v2.V2Request.Kind;
 import dev.cetera.endpoint.Hosts;
 import dev.cetera.endpoint.Ipv6Zones;
 import dev.cetera.golang.GoStrconv;
-import dev.cetera.version.StartupResponse;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.http.HttpClient;
@@ -142,9 +141,6 @@ final class V2Client implements AutoCloseable {
         }
         try {
             var response = sendWithin(total, builder, request);
-            if (response.headers().firstValue(StartupResponse.HEADER).isPresent()) {
-                throw new ConnectException("client: etcd member " + endpoint + ": " + StartupResponse.REASON);
-            }
             var index = response.headers().firstValue("X-Etcd-Index").orElse("0");
             return new V2Response(response.statusCode(), index, response.body());
         } catch (TimeoutException _) {

@@ -3,7 +3,6 @@ package dev.cetera.ctl.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
-import dev.cetera.version.StartupResponse;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -80,7 +79,7 @@ class ConnectionDiagnosisTest {
                 .contains("no TLS response (use http:// if the endpoint does not serve TLS)");
         assertThat(diagnoseServerReplying(new byte[0], Target.TlsMode.UNLESS_HTTP))
                 .contains("no TLS response (use http:// if the endpoint does not serve TLS), or "
-                        + StartupResponse.REASON);
+                        + ConnectionDiagnosis.STARTING);
     }
 
     @Test

@@ -11,7 +11,6 @@ import dev.cetera.net.EventLoops;
 import dev.cetera.peer.client.Dialer;
 import dev.cetera.peer.client.PeerUrl;
 import dev.cetera.tls.ClientTls;
-import dev.cetera.version.StartupResponse;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -36,14 +35,16 @@ public final class TcpProxy implements AutoCloseable {
     private static final Duration DIAL_TIMEOUT = Duration.ofSeconds(5);
     private static final int KEEPALIVE_SECONDS = 30;
 
-    /// A client that sends more before the member's first byte stays with that member.
-    private static final int MAX_REPLAY_BYTES = 8 << 10;
+    /// The first bytes of a TLS handshake and of an HTTP/2 connection.
+    private static final List<ByteString> HANDSHAKES =
+            List.of(ByteString.copyFrom(new byte[] {22}), ByteString.copyFromUtf8("PRI "));
+
+    private static final int HANDSHAKE_PREFIX_BYTES = 4;
 
     /// A member that has not responded to a handshake after this time is probably starting.
     private static final long HANDSHAKE_MILLIS = 1000;
 
     private final EndpointSelector selector;
-    private final int endpointCount;
     private final Duration retryDelay;
     private final Dialer dialer;
     private final ChannelGroup clients = Connections.newGroup();
@@ -60,7 +61,6 @@ public final class TcpProxy implements AutoCloseable {
     public TcpProxy(EventLoops eventLoops, InetSocketAddress address, List<Endpoint> endpoints, Duration retryDelay)
             throws BindFailure {
         this.retryDelay = retryDelay;
-        endpointCount = endpoints.size();
         selector = new EndpointSelector(endpoints, retryDelay, System::nanoTime, new Random());
         dialer = Dialer.withSystemResolver(eventLoops, ClientTls.withoutFiles(), DIAL_TIMEOUT);
         var bootstrap = new ServerBootstrap()
@@ -110,19 +110,16 @@ public final class TcpProxy implements AutoCloseable {
         }
     }
 
-    /// Dials endpoints for one client until one accepts, and adds a [Relay]. It keeps the client's bytes until the
-    /// member responds, to send them to the next endpoint if that member is still starting. Confined to the event
-    /// loop.
+    /// Dials endpoints for one client until one accepts, and adds a [Relay]. Confined to the event loop.
     private final class ConnectHandler extends ChannelInboundHandlerAdapter {
         private final Channel client;
         private final List<PeerUrl> triedUrls = new ArrayList<>();
 
-        /// What the client has sent. Without a relay, the receive buffer bounds it: epoll reads a socket closed by its
-        /// peer even with auto-read off.
-        private ByteString replayBuffer = ByteString.EMPTY;
+        /// What the client has sent before the relay began, or else its first read. The receive buffer bounds it:
+        /// epoll reads a socket closed by its peer even with auto-read off.
+        private ByteString received = ByteString.EMPTY;
 
         private boolean relaying;
-        private boolean replayable = true;
 
         ConnectHandler(Channel client) {
             this.client = client;
@@ -136,9 +133,8 @@ public final class TcpProxy implements AutoCloseable {
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {
             var bytes = (ByteBuf) message;
-            replayable &= !relaying || replayBuffer.size() + bytes.readableBytes() <= MAX_REPLAY_BYTES;
-            if (replayable) {
-                replayBuffer = replayBuffer.concat(ByteString.copyFrom(bytes.nioBuffer()));
+            if (!relaying || received.size() < HANDSHAKE_PREFIX_BYTES) {
+                received = received.concat(ByteString.copyFrom(bytes.nioBuffer()));
             }
             ctx.fireChannelRead(bytes); // released at the end of the pipeline if there is no relay
         }
@@ -171,7 +167,7 @@ public final class TcpProxy implements AutoCloseable {
         }
 
         private void relayTo(Channel member) {
-            var _ = member.writeAndFlush(Unpooled.wrappedBuffer(replayBuffer.asReadOnlyByteBuffer()));
+            var _ = member.writeAndFlush(Unpooled.wrappedBuffer(received.asReadOnlyByteBuffer()));
             if (client.isActive()) {
                 relaying = true;
                 client.pipeline().addLast(new Relay(member));
@@ -181,22 +177,7 @@ public final class TcpProxy implements AutoCloseable {
             }
         }
 
-        /// Moves the client to the next endpoint. Returns false if that is not possible.
-        private boolean failOver(Channel member) {
-            if (!relaying || !replayable || !client.isActive() || triedUrls.size() >= endpointCount) {
-                return false;
-            }
-            relaying = false;
-            client.config().setAutoRead(false);
-            client.pipeline().remove(Relay.class);
-            member.pipeline().remove(Relay.class);
-            var _ = member.close();
-            dialNext();
-            return true;
-        }
-
-        /// Recognizes a starting member, which has processed nothing: it holds a TLS or HTTP/2 handshake.
-        /// Earlier builds close such a connection, and send the [StartupResponse] on others.
+        /// Recognizes a starting member, which holds a TLS or HTTP/2 handshake.
         private final class FirstResponseHandler extends ChannelInboundHandlerAdapter {
             private final PeerUrl url;
 
@@ -218,31 +199,17 @@ public final class TcpProxy implements AutoCloseable {
             }
 
             private boolean hasSentHandshake() {
-                int length = Math.min(replayBuffer.size(), StartupResponse.REQUEST_BYTES);
-                return StartupResponse.isOmittedFor(
-                        replayBuffer.substring(0, length).toByteArray());
+                return HANDSHAKES.stream().anyMatch(received::startsWith);
             }
 
             @Override
             public void channelRead(ChannelHandlerContext ctx, Object message) {
-                var bytes = (ByteBuf) message;
-                if (StartupResponse.matchesPrefix(bytes.nioBuffer()) && failOver(ctx.channel())) {
-                    bytes.release();
-                } else {
-                    activate(url);
-                    if (client.pipeline().context(ConnectHandler.this) != null) {
-                        client.pipeline().remove(ConnectHandler.this);
-                    }
-                    ctx.fireChannelRead(bytes);
+                activate(url);
+                if (client.pipeline().context(ConnectHandler.this) != null) {
+                    client.pipeline().remove(ConnectHandler.this);
                 }
+                ctx.fireChannelRead(message);
                 ctx.pipeline().remove(this);
-            }
-
-            @Override
-            public void channelInactive(ChannelHandlerContext ctx) {
-                if (!hasSentHandshake() || !failOver(ctx.channel())) {
-                    ctx.fireChannelInactive();
-                }
             }
         }
     }

@@ -2,7 +2,6 @@ package dev.cetera.proxy.v2;
 
 import dev.cetera.golang.GoJson;
 import dev.cetera.peer.client.PeerUrl;
-import dev.cetera.version.StartupResponse;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -252,10 +251,6 @@ final class Forwarder {
                 if (head.status().code() == LOOP_DETECTED.code()) {
                     disconnect();
                     proxy.director().markFailed(url, "it leads back to this proxy");
-                    tryNext(current);
-                } else if (head.headers().contains(StartupResponse.HEADER)) {
-                    disconnect();
-                    proxy.director().markFailed(url, StartupResponse.REASON);
                     tryNext(current);
                 } else if (!isInformational) {
                     relayHead(current, head);

@@ -111,40 +111,14 @@ class TcpProxyTest {
 
     /// The bytes 22 and 3 begin a TLS handshake.
     @ParameterizedTest
-    @ValueSource(strings = {"GET ", "PRI ", "\026\003\001\001"})
-    void aConnectionToAStartingMemberOfAnEarlierBuildMovesToTheNextEndpoint(String text) throws Exception {
-        var requestPrefix = text.getBytes(StandardCharsets.US_ASCII);
-        var response =
-                "HTTP/1.1 503 Service Unavailable\r\nX-Cetera-Starting: 1\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
-        try (var startingMember = listen();
-                var member = listen();
-                var gateway = gateway(startingMember.getLocalPort(), member.getLocalPort());
-                var client = connect(gateway)) {
-            client.getOutputStream().write(requestPrefix);
-            try (var accepted = startingMember.accept()) {
-                assertThat(accepted.getInputStream().readNBytes(requestPrefix.length))
-                        .isEqualTo(requestPrefix);
-                accepted.getOutputStream().write(text.equals("GET ") ? response : new byte[0]);
-            }
-            try (var accepted = member.accept()) {
-                client.getOutputStream().write(2);
-                assertThat(accepted.getInputStream().readNBytes(requestPrefix.length + 1))
-                        .startsWith(requestPrefix)
-                        .endsWith(2);
-                accepted.getOutputStream().write(5);
-            }
-            assertThat(client.getInputStream().readAllBytes()).containsExactly(5);
-        }
-    }
-
-    @Test
-    void aHeldHandshakeStaysAndLaterConnectionsAvoidItsEndpointUntilItResponds() throws Exception {
+    @ValueSource(strings = {"PRI ", "\026\003\001\001"})
+    void aHeldHandshakeStaysAndLaterConnectionsAvoidItsEndpointUntilItResponds(String handshake) throws Exception {
         try (var log = new LogLines("proxy/tcpproxy");
                 var slowMember = listen();
                 var otherMember = listen();
                 var gateway = gateway(slowMember.getLocalPort(), otherMember.getLocalPort());
                 var client = connect(gateway)) {
-            client.getOutputStream().write(new byte[] {22, 3, 1, 1});
+            client.getOutputStream().write(handshake.getBytes(StandardCharsets.US_ASCII));
             try (var held = slowMember.accept()) {
                 Await.await(
                         "the endpoint is avoided",
