@@ -171,7 +171,7 @@ public final class Observer {
                                 state.machine().alarms().list()));
     }
 
-    /// Marks the members that another reports as stalled. etcd and older builds do not report that themselves.
+    /// Marks the members that another reports as stalled. etcd does not report that itself.
     private static List<ObservedMember> withStalls(List<ObservedMember> observed) {
         var stalled = ObservedMember.stalledIds(observed);
         return observed.stream()
@@ -232,9 +232,8 @@ public final class Observer {
     private CompletableFuture<Candidate> confirmCandidate(Candidate candidate) {
         return peerClient
                 .report(candidate.peerUrls().getFirst())
-                .handle((report, error) -> error == null && report.getID() == candidate.id()
-                        ? candidate.withResponse(namesThisCluster(report))
-                        : candidate);
+                .handle((report, error) ->
+                        error == null && report.getID() == candidate.id() ? candidate.asConfirmed() : candidate);
     }
 
     /// Returns false if a waiting member would bootstrap a cluster of members that this one has never had.

@@ -53,7 +53,7 @@ final class StatusResponses {
             return leaderReport.getPriorityObstaclesOrDefault(observed.id(), "");
         }
         return report != null && report.getLeaderPriority() > 0
-                ? "the leader ignores priorities, because it runs etcd or an older build, or has failover turned off"
+                ? "the leader ignores priorities, because it runs etcd or has failover turned off"
                 : "";
     }
 

@@ -225,8 +225,8 @@ public final class Failover {
     }
 
     private void observePriorities(Raft raft) {
-        hasUnequalPriorities = monitor.links.anyReport(
-                report -> report.candidacy() != null && report.candidacy().priority() != priority);
+        hasUnequalPriorities =
+                monitor.links.anyReport(report -> report.candidacy().priority() != priority);
         if (priorityPolicy == null && hasUnequalPriorities) {
             priorityPolicy =
                     new PriorityPolicy(priority, priorityWaitTicks, thresholds, monitor, transport, membership);

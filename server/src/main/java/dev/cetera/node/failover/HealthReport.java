@@ -9,19 +9,18 @@ import org.jspecify.annotations.Nullable;
 /// What a member reports to its peers several times in an election timeout. Immutable.
 ///
 /// The encoding is a byte of flags, the lists, each as a count byte and 8-byte IDs, 4 bytes of timeout, and the
-/// [Candidacy]. Older builds omit the candidacy, or also the timeout and the third list. Further bytes are ignored.
+/// [Candidacy]. Further bytes are ignored.
 ///
 /// @param isServing whether it is in contact with a leader, or leads a quorum
 /// @param canLead whether it would serve promptly as the leader
 /// @param isCommitBlocked whether it is a leader that can commit nothing
-/// @param isReady whether it assesses itself as ready; always false from older builds
+/// @param isReady whether it assesses itself as ready
 /// @param isUnreliable whether one of its disks is too slow or stays full
 /// @param hasOneUnreadyAtMost whether it is ready, and all its peers but one report that they are
 /// @param heard the peers from which it receives messages
 /// @param connected those of them that also receive its own
 /// @param stalled the members that it has itself observed to make no entries durable
-/// @param linkTimeoutMillis its own [Thresholds#linkTimeout], which spans two of its reports; 0 from older builds
-/// @param candidacy null from older builds
+/// @param linkTimeoutMillis its own [Thresholds#linkTimeout], which spans two of its reports
 record HealthReport(
         boolean isServing,
         boolean canLead,
@@ -33,7 +32,7 @@ record HealthReport(
         List<Long> connected,
         List<Long> stalled,
         int linkTimeoutMillis,
-        @Nullable Candidacy candidacy) {
+        Candidacy candidacy) {
     /// What a leader needs to prefer a member. It is encoded as a byte of priority and the list.
     ///
     /// @param priority its `--leader-priority`
@@ -59,25 +58,24 @@ record HealthReport(
     }
 
     byte[] encode() {
-        int candidacyBytes =
-                candidacy == null ? 0 : 2 + Long.BYTES * candidacy.unlinked().size();
-        var out = ByteBuffer.allocate(
-                8 + Long.BYTES * (heard.size() + connected.size() + stalled.size()) + candidacyBytes);
+        int idCount = heard.size()
+                + connected.size()
+                + stalled.size()
+                + candidacy.unlinked().size();
+        var out = ByteBuffer.allocate(10 + Long.BYTES * idCount);
         out.put((byte) ((isServing ? SERVING : 0)
                 | (canLead ? CAN_LEAD : 0)
                 | (isCommitBlocked ? COMMIT_BLOCKED : 0)
                 | (isReady ? READY : 0)
                 | (isUnreliable ? UNRELIABLE : 0)
                 | (hasOneUnreadyAtMost ? ONE_UNREADY_AT_MOST : 0)
-                | (candidacy != null && candidacy.isStopping() ? STOPPING : 0)));
+                | (candidacy.isStopping() ? STOPPING : 0)));
         for (var ids : List.of(heard, connected, stalled)) {
             writeIds(out, ids);
         }
         out.putInt(linkTimeoutMillis);
-        if (candidacy != null) {
-            out.put((byte) candidacy.priority());
-            writeIds(out, candidacy.unlinked());
-        }
+        out.put((byte) candidacy.priority());
+        writeIds(out, candidacy.unlinked());
         return out.array();
     }
 
@@ -100,9 +98,9 @@ record HealthReport(
                     (flags & ONE_UNREADY_AT_MOST) != 0,
                     readIds(in),
                     readIds(in),
-                    in.hasRemaining() ? readIds(in) : List.of(),
-                    in.hasRemaining() ? in.getInt() : 0,
-                    in.hasRemaining() ? new Candidacy(in.get(), (flags & STOPPING) != 0, readIds(in)) : null);
+                    readIds(in),
+                    in.getInt(),
+                    new Candidacy(in.get(), (flags & STOPPING) != 0, readIds(in)));
         } catch (BufferUnderflowException _) {
             return null;
         }

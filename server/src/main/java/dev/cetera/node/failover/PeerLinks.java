@@ -245,8 +245,9 @@ final class PeerLinks {
     @Nullable
     Integer lastPriority(long peer) {
         var link = links.get(peer);
-        var candidacy = link == null || link.report == null ? null : link.report.candidacy();
-        return candidacy == null ? null : candidacy.priority();
+        return link == null || link.report == null
+                ? null
+                : link.report.candidacy().priority();
     }
 
     private @Nullable HealthReport freshReport(Link link) {

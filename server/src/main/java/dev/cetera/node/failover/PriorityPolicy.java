@@ -2,7 +2,6 @@ package dev.cetera.node.failover;
 
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Membership;
-import dev.cetera.node.failover.HealthReport.Candidacy;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Raft;
@@ -151,18 +150,17 @@ final class PriorityPolicy {
 
     private @Nullable String findFault(long self, long id, Candidate candidate) {
         var report = links.report(id);
-        var candidacy = report == null ? null : report.candidacy();
-        if (report == null || candidacy == null) {
+        if (report == null) {
             return "the leader receives no reports from it";
         }
-        var linkFault = missingLink(id, report, candidacy)
+        var linkFault = missingLink(id, report)
                 .map(other -> "it has no link to member " + MemberId.text(other))
                 .or(() -> failingCaller(self, id)
                         .map(other -> "member " + MemberId.text(other) + " cannot connect to its peer URL"));
         candidate.unlinkedTicks = linkFault.isPresent() ? candidate.unlinkedTicks + 1 : 0;
         if (!conf.voters().contains(id)) {
             return "it is a learner";
-        } else if (candidacy.isStopping()) {
+        } else if (report.candidacy().isStopping()) {
             return "it is stopping";
         } else if (successors.isUnresponsive(id)) {
             return "it does not acknowledge the leader's messages";
@@ -178,13 +176,13 @@ final class PriorityPolicy {
     }
 
     /// Returns a member that the leader reaches and the peer does not.
-    private Optional<Long> missingLink(long id, HealthReport report, Candidacy candidacy) {
+    private Optional<Long> missingLink(long id, HealthReport report) {
         var connected = links.connected();
         return links.peers().stream()
                 .filter(other -> other != id)
                 .filter(other -> connected.contains(other)
                         ? !report.connected().contains(other)
-                        : candidacy.unlinked().contains(other) && transport.receivesFrom(other))
+                        : report.candidacy().unlinked().contains(other) && transport.receivesFrom(other))
                 .findFirst();
     }
 
@@ -196,10 +194,8 @@ final class PriorityPolicy {
         }
         return links.reports().entrySet().stream()
                 .filter(entry -> {
-                    var candidacy = entry.getValue().candidacy();
-                    return candidacy != null
-                            && candidacy.unlinked().contains(id)
-                            && !candidacy.unlinked().contains(self);
+                    var unlinked = entry.getValue().candidacy().unlinked();
+                    return unlinked.contains(id) && !unlinked.contains(self);
                 })
                 .map(Map.Entry::getKey)
                 .findFirst();
@@ -256,7 +252,6 @@ final class PriorityPolicy {
                     && !candidate.wasTried
                     && report != null
                     && !report.isUnreliable()
-                    && report.candidacy() != null
                     && !report.candidacy().isStopping();
         });
     }

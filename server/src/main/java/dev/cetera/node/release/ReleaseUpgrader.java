@@ -30,8 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// serves a requested change, or until the downgrade has ended and some member reports less.
 ///
 /// The Cetera member with the lowest ID proposes the step of the [ReleasePlan], so the leader may run etcd, and the
-/// checks are those of a requested change. Each round starts with a linearizable read. An earlier build of Cetera
-/// reports only what it presents, and so holds the version back.
+/// checks are those of a requested change. Each round starts with a linearizable read.
 ///
 /// Thread-safe: guarded by its own lock, which is not held during a request.
 public final class ReleaseUpgrader {

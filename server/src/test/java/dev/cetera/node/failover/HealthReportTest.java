@@ -6,11 +6,10 @@ import dev.cetera.node.failover.HealthReport.Candidacy;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.LongStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class HealthReportTest {
-    private static HealthReport report(List<Long> heard, List<Long> stalled, @Nullable Candidacy candidacy) {
+    private static HealthReport report(List<Long> heard, List<Long> stalled, Candidacy candidacy) {
         return new HealthReport(true, true, false, true, false, true, heard, heard, stalled, 600, candidacy);
     }
 
@@ -19,21 +18,22 @@ class HealthReportTest {
     }
 
     @Test
-    void aCandidacyOnlyAppendsToTheReportOfAnOlderBuildAndFitsAMessage() {
+    void aReportFitsAMessageAndDecodesOnlyWhole() {
         for (int priority = -100; priority <= 100; priority++) {
             int heardCount = Math.floorMod(priority, HealthReport.MAX_PEERS + 1);
             var heard = ids(0, heardCount);
             var stalled = ids(0, HealthReport.MAX_PEERS + 1);
             var unlinked = ids(heardCount, HealthReport.MAX_PEERS);
-            var older = report(heard, stalled, null);
             var running = report(heard, stalled, new Candidacy(priority, false, unlinked));
             var stopping = report(heard, stalled, new Candidacy(priority, true, unlinked));
 
-            for (var report : List.of(older, running, stopping)) {
+            for (var report : List.of(running, stopping)) {
                 assertThat(HealthReport.decode(report.encode())).isEqualTo(report);
                 assertThat(report.encode()).hasSizeLessThanOrEqualTo(1024);
-                assertThat(HealthReport.decode(Arrays.copyOf(report.encode(), older.encode().length)))
-                        .isEqualTo(older);
+                for (int length = 0; length < report.encode().length; length++) {
+                    assertThat(HealthReport.decode(Arrays.copyOf(report.encode(), length)))
+                            .isNull();
+                }
             }
         }
     }

@@ -15,7 +15,6 @@ import dev.cetera.lab.proxy.Network;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.TestScope;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -25,7 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /// `--leader-priority` on real processes. A transfer follows the wait of 600 election timeouts, which is five minutes
-/// here. The property `cetera.earlier` adds a member of an earlier build, given as the path of its program.
+/// here.
 @Tag("release")
 @Timeout(1800)
 @Isolated("the links are proxies in this JVM, so a pause that another test causes leads to an election")
@@ -90,11 +89,7 @@ class LeaderPriorityInteropTest {
 
     @Test
     void prioritiesActAmongTheMembersThatHaveThem() throws Exception {
-        var programs = new ArrayList<>(List.of(cetera(1), cetera(0), Program.etcd("3.7")));
-        var earlier = System.getProperty("cetera.earlier");
-        if (earlier != null) {
-            programs.add(Program.named(earlier).withFlags(RELEASE));
-        }
+        var programs = List.of(cetera(1), cetera(0), Program.etcd("3.7"));
         var cluster = scope.closing(Cluster.of(scope.directory(), programs.size(), ELECTION_TIMEOUT))
                 .start(programs);
         var preferred = cluster.member(0);
