@@ -9,21 +9,13 @@ import java.util.List;
 ///
 /// @param confirmed whether it has just responded with this ID at its first peer URL
 /// @param gracePeriodElapsed whether it has waited long enough for a restarting member of the same name to reappear
-/// @param clusterIdentified whether its request or its flags name this cluster. Earlier builds ask any cluster that
-/// dials them
-record Candidate(
-        long id,
-        String name,
-        List<String> peerUrls,
-        boolean confirmed,
-        boolean gracePeriodElapsed,
-        boolean clusterIdentified) {
+record Candidate(long id, String name, List<String> peerUrls, boolean confirmed, boolean gracePeriodElapsed) {
     Candidate {
         peerUrls = List.copyOf(peerUrls);
     }
 
-    Candidate withResponse(boolean namesThisCluster) {
-        return new Candidate(id, name, peerUrls, true, gracePeriodElapsed, clusterIdentified || namesThisCluster);
+    Candidate asConfirmed() {
+        return new Candidate(id, name, peerUrls, true, gracePeriodElapsed);
     }
 
     /// Returns whether it has the name or a peer URL of a member.

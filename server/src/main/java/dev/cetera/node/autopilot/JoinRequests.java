@@ -31,12 +31,7 @@ final class JoinRequests {
     /// See [Candidate#gracePeriodElapsed].
     private static final int GRACE_PERIOD_ELECTIONS = 10;
 
-    private record Pending(
-            String name,
-            List<String> peerUrls,
-            boolean clusterIdentified,
-            long firstRequestNanos,
-            long lastRequestNanos) {}
+    private record Pending(String name, List<String> peerUrls, long firstRequestNanos, long lastRequestNanos) {}
 
     private final MemberState state;
     private final Consensus consensus;
@@ -65,13 +60,14 @@ final class JoinRequests {
     /// @param callback receives the reason for a permanent refusal, or an empty string
     void add(JoinRequest request, JoinCredentials credentials, Callback<String> callback) {
         if (request.getID() == 0
+                || request.getClusterID() == 0
                 || request.toBuilder().clearCertificates().build().getSerializedSize() > MAX_REQUEST_BYTES
                 || request.getCertificatesCount() > MAX_CERTIFICATES) {
-            callback.onSuccess("a join request needs an ID, and may have at most " + MAX_REQUEST_BYTES + " bytes and "
-                    + MAX_CERTIFICATES + " certificates");
+            callback.onSuccess("a join request needs a member ID and a cluster ID, and may have at most "
+                    + MAX_REQUEST_BYTES + " bytes and " + MAX_CERTIFICATES + " certificates");
             return;
         }
-        if (request.getClusterID() != 0 && request.getClusterID() != state.clusterId()) {
+        if (request.getClusterID() != state.clusterId()) {
             // Not a permanent refusal: the address has changed hands since the caller's query.
             callback.onError(Refusal.NOT_CAPABLE);
             return;
@@ -145,7 +141,6 @@ final class JoinRequests {
                 new Pending(
                         request.getName(),
                         urls,
-                        request.getClusterID() != 0,
                         previous != null && isRepeat ? previous.firstRequestNanos() : now,
                         now));
         return true;
@@ -164,8 +159,7 @@ final class JoinRequests {
                 request.name(),
                 request.peerUrls(),
                 false,
-                now - request.firstRequestNanos() >= GRACE_PERIOD_ELECTIONS * electionNanos,
-                request.clusterIdentified())));
+                now - request.firstRequestNanos() >= GRACE_PERIOD_ELECTIONS * electionNanos)));
         return candidates;
     }
 }

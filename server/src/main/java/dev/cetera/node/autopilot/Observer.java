@@ -236,12 +236,6 @@ public final class Observer {
                         error == null && report.getID() == candidate.id() ? candidate.asConfirmed() : candidate);
     }
 
-    /// Returns false if a waiting member would bootstrap a cluster of members that this one has never had.
-    private boolean namesThisCluster(MemberReport report) {
-        return report.getInitialCluster().isEmpty()
-                || history.get().overlaps(ClusterHistory.ofInitialCluster(report.getInitialCluster()));
-    }
-
     private long learnerLimit() {
         var version = state.usableVersion();
         if (!Feature.LEARNERS.in(version)) {

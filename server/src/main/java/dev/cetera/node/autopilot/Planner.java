@@ -114,14 +114,6 @@ final class Planner {
         if (cluster.removed().contains(candidate.id())) {
             return "member " + MemberId.text(candidate.id()) + " was removed before it started";
         }
-        if (candidate.confirmed()
-                && !candidate.clusterIdentified()
-                && replacedMembers.stream()
-                        .anyMatch(member -> member.member().isStarted()
-                                && !member.member().name().equals(candidate.name()))) {
-            return "its --initial-cluster describes another cluster, but member " + replacedMembers.getFirst()
-                    + " of this one has its peer URL; remove that member, or use another peer URL";
-        }
         return replacedMembers.stream()
                 .filter(member -> member.report() != null)
                 .findFirst()

@@ -94,7 +94,7 @@ record Contact(
 
     /// Returns whether it keeps claims, and has not stored one to this member.
     boolean isMissingClaim(long id) {
-        return report != null && reportsHistory() && !ClusterHistory.of(report).hasId(id);
+        return report != null && hasAutopilot() && !ClusterHistory.of(report).hasId(id);
     }
 
     boolean hasAutopilot() {

@@ -175,9 +175,8 @@ record JoinPlanner(
                 .filter(identity::isUnstartedAtOwnUrl)
                 .findFirst();
         if (added.isPresent()) {
-            // A leader may be removing that ID at this member's request. Earlier builds also add members without names.
-            boolean mayUseAddedId =
-                    !hasLeader || (!joinRequested && autopilotContacts.stream().allMatch(Contact::reportsHistory));
+            // A leader may be removing that ID at this member's request.
+            boolean mayUseAddedId = !hasLeader || !joinRequested;
             if (mayUseAddedId && isUnused(added.get().id(), view)) {
                 long id = added.get().id();
                 var withoutClaim = contactsMatching(contact -> contact.isMissingClaim(id));

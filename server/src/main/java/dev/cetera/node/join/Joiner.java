@@ -323,10 +323,9 @@ public final class Joiner {
                 .setPassword(config.settings().get(MemberSetting.JOIN_PASSWORD))
                 .build();
         var signed = environment.signer().sign(request);
-        // Earlier builds refuse a request that a long certificate chain has made too large.
         var pending = plan.autopilotContacts().stream()
-                .map(contact -> client.join(contact.url(), contact.reportsHistory() ? signed : request)
-                        .exceptionally(_ -> JoinResponse.getDefaultInstance()))
+                .map(contact ->
+                        client.join(contact.url(), signed).exceptionally(_ -> JoinResponse.getDefaultInstance()))
                 .toList();
         return CompletableFutures.all(pending)
                 .thenApplyAsync(

@@ -47,7 +47,7 @@ class PlannerTest {
     }
 
     private void addCandidate(long id, String name, long host, boolean gracePeriodElapsed) {
-        candidates.add(new Candidate(id, name, List.of(url(host)), true, gracePeriodElapsed, true));
+        candidates.add(new Candidate(id, name, List.of(url(host)), true, gracePeriodElapsed));
     }
 
     private Observation observation() {
@@ -95,15 +95,6 @@ class PlannerTest {
     }
 
     @Test
-    void aCandidateThatDescribesAnotherClusterReplacesNoMember() {
-        members.set(2, unreachableVoter(3));
-        candidates.add(new Candidate(30, "test", List.of(url(3)), true, true, false));
-
-        assertThat(plan().step()).isNull();
-        assertThat(plan().responses().values()).singleElement().matches(JoinResponse::getRefused);
-    }
-
-    @Test
     void nonServingMemberIsNotPromotedAndAddsNoFailureTolerance() {
         for (var notServing : List.of(
                 member(3, false, report().setStarting(true), 0),
@@ -118,7 +109,7 @@ class PlannerTest {
 
     @Test
     void candidateIsNotAddedUntilItsPeerUrlResponds() {
-        candidates.add(new Candidate(40, "m4", List.of(url(4)), false, true, true));
+        candidates.add(new Candidate(40, "m4", List.of(url(4)), false, true));
 
         assertThat(plan().step()).isNull();
         assertThat(plan().waitReasons()).singleElement().asString().contains("to respond at that peer URL");

@@ -127,7 +127,9 @@ class JoinPlannerTest {
     void anIdFromMemberAddIsTakenUnlessItMayHaveRun() throws Exception {
         var added = Member.of(1, List.of(url("a")), "");
         var soleMember = runningContact("b", true, added, member(2, "b", true));
-        assertThat(decide(emptyReport("a"), false, soleMember))
+        var claim = KnownMember.newBuilder().setID(1).setClaimant('a');
+        assertThat(decide(emptyReport("a"), false, soleMember)).isInstanceOf(JoinPlanner.Wait.class);
+        assertThat(decide(emptyReport("a"), false, withReport(soleMember, report -> report.addHistory(claim))))
                 .isInstanceOfSatisfying(
                         JoinPlanner.Start.class, plan -> assertThat(plan.id()).isEqualTo(1));
 
@@ -137,7 +139,9 @@ class JoinPlannerTest {
         assertThat(decide(emptyReport("a"), false, withReport(sawIdConnect, report -> report.setLeader(2))))
                 .isInstanceOf(JoinPlanner.SendJoinRequest.class);
 
-        var threeMemberCluster = runningContact("b", true, added, member(2, "b", true), member(3, "c", true));
+        var threeMemberCluster = withReport(
+                runningContact("b", true, added, member(2, "b", true), member(3, "c", true)),
+                report -> report.addHistory(claim));
         assertThat(decide(emptyReport("a"), false, threeMemberCluster, waitingContact(emptyReport("c"))))
                 .isInstanceOf(JoinPlanner.Wait.class);
     }
