@@ -27,7 +27,7 @@ add_host_files() {
   install -D -m 644 -t "$target/$3" "$tree/share/zsh/site-functions/_ceteractl"
   install -D -m 644 -t "$target/usr/share/fish/vendor_completions.d" "$tree/share/fish/vendor_completions.d/ceteractl.fish"
   install -D -m 644 -t "$target/$2" "$files"/cetera{,-backup}.service
-  install -D -m 644 -t "$target/usr/share/cetera" "$files"/{use-cetera,replace-etcd}.conf "$tree/cetera.conf.yml" "$tree/sbom.cdx.json"
+  install -D -m 644 -t "$target/usr/share/cetera" "$files"/use-cetera.conf "$tree/cetera.conf.yml" "$tree/sbom.cdx.json"
   cp -R "$tree/share/monitoring" "$target/usr/share/cetera"
   install -D -m 644 "$files/default" "$target/etc/default/cetera"
   install -D -m 644 "$files/backup-default" "$target/etc/default/cetera-backup"

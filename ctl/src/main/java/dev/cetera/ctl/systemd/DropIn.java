@@ -16,9 +16,6 @@ import java.util.regex.Pattern;
 public record DropIn(DropInDirectory directory) {
     public static final String NAME = "use-cetera.conf";
 
-    /// The drop-in that replaces a unit's command line.
-    public static final String EARLIER_NAME = "replace-etcd.conf";
-
     private static final String DISABLED_NAME = NAME + ".disabled";
     private static final String FORWARDER = "/usr/lib/cetera/lib/etcd-forwarder";
     private static final Path TEMPLATE = Path.of("/usr/share/cetera", NAME);

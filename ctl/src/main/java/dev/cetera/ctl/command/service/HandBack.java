@@ -36,9 +36,6 @@ final class HandBack {
         var move = Move.open(session);
         var command = new HandBack(move);
         var process = move.process();
-        if (move.state().dropIns().stream().anyMatch(file -> file.endsWith(DropIn.EARLIER_NAME))) {
-            throw command.needsManualSteps("has " + DropIn.EARLIER_NAME + ", which may hold its only copy of flags");
-        }
         if (process == null || process.isCetera()) {
             command.handBack(process);
         } else if (move.unfinished() != null || move.dropIn().exists()) {
@@ -73,7 +70,7 @@ final class HandBack {
     }
 
     private void handBack(@Nullable MemberProcess process) throws CommandException, IOException, InterruptedException {
-        var etcd = EtcdProgram.at(coveredProgram(process));
+        var etcd = EtcdProgram.at(coveredProgram());
         var files = MemberFiles.find(move.session().flags(), process, move.unfinished());
         if (process == null && Journal.recent(move.unit()).showsMissingData()) {
             throw Move.refusal("at its last start, " + move.unit() + " did not find its data, so etcd might create an"
@@ -104,7 +101,7 @@ final class HandBack {
         }
     }
 
-    private Path coveredProgram(@Nullable MemberProcess process) throws CommandException {
+    private Path coveredProgram() throws CommandException {
         var covered = DropIn.coveredProgram(move.state());
         var unfinished = move.unfinished();
         if (covered.isPresent() && move.dropIn().exists()) {
@@ -112,9 +109,6 @@ final class HandBack {
         }
         if (unfinished != null) {
             return unfinished.programPath();
-        }
-        if (covered.isEmpty() && process == null) {
-            throw Move.refusal(move.unit() + " has no drop-in " + DropIn.NAME + ", so there is nothing to hand back");
         }
         throw needsManualSteps("does not run Cetera by its own copy of " + DropIn.NAME);
     }

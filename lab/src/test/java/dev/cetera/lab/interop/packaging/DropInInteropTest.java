@@ -123,26 +123,27 @@ class DropInInteropTest {
     }
 
     @Test
-    void anEditedCopyOfTheEarlierDropInOutlastsAnUpgradeAndTheCheckDetectsAnUneditedOne() throws Exception {
-        DebianInteropTest.install(sandbox, Packages.copyOfEarlierCommit(".deb", scope.directory()));
+    void aUnitThatStartsCeteraItselfIsCheckedButNotHandedBack() throws Exception {
+        DebianInteropTest.install(sandbox);
         unit.startEtcd(Shape.FLAGS);
+        var override = """
+                mkdir -p /etc/systemd/system/etcd.service.d
+                printf '%s\\n' [Service] ExecStart= "ExecStart=/usr/lib/cetera/bin/etcd $1" MemoryDenyWriteExecute=no \
+                  >/etc/systemd/system/etcd.service.d/override.conf
+                """;
 
-        sandbox.run(COPY_DROP_IN, "replace-etcd");
+        sandbox.run(override, "");
         service.restart();
         assertThat(check("--revision 2 --members 1")).contains("its revision is 1, below 2");
         sandbox.run("etcdctl put empty cluster");
         assertThat(check("--revision 2 --members 3")).contains("its number of members is 1, not 3");
 
-        sandbox.run(
-                "sed -i \"s|.DAEMON_ARGS|--name s1 --data-dir=$1|\" /etc/systemd/system/etcd.service.d/replace-etcd.conf",
-                DATA_DIR);
-        service.restart();
-        DebianInteropTest.install(sandbox);
+        sandbox.run(override, "--name s1 --data-dir=" + DATA_DIR);
         service.restart();
         assertThat(unit.program()).isEqualTo(CETERA);
         assertThat(check("--revision 2 --members 1")).endsWith("passed");
         assertThat(unit.run("take-over --yes").succeeded()).contains("already runs Cetera");
-        unit.assertRefuses("hand-back --yes", "has replace-etcd.conf", "Move back by hand");
+        unit.assertRefuses("hand-back --yes", "does not run Cetera by its own copy", "Move back by hand");
 
         sandbox.run(COPY_DROP_IN, "use-cetera");
         sandbox.run("sed -i s,:/usr/bin/,:/usr/lib/cetera/bin/, /etc/systemd/system/etcd.service.d/use-cetera.conf");
