@@ -29,10 +29,6 @@ number of pods but not the membership.
 {{- with get $annotations "cetera.dev/members" -}}
 {{- include "cetera.checkPeerUrls" (list $ .) -}}
 {{- $template := get $annotations "cetera.dev/pod-template" -}}
-{{- $count := include "cetera.liveCount" $ | int -}}
-{{- if and (not $template) (ne $count (int $.Values.replicaCount)) -}}
-{{- fail (printf "the members do not run autopilot yet. Upgrade with replicaCount=%d first, then change it" $count) -}}
-{{- end -}}
 {{- if ne $template (include "cetera.memberPod" $ | sha256sum) -}}
 {{- include "cetera.checkRestart" $ -}}
 {{- end -}}

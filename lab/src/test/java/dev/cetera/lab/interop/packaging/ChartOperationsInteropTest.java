@@ -87,7 +87,6 @@ class ChartOperationsInteropTest {
         var ids = memberIds(3);
 
         var upgrade = "upgrade RELEASE CHART --reuse-values" + WAIT_FLAGS + " --set=";
-        assertThat(helmError(upgrade + "replicaCount=5")).contains("Upgrade with replicaCount=3 first");
         kubelet.resetRecords();
         kubelet.useOptionsOf(Program.asShipped());
         helm(upgrade + "auth.rootSecretName=root").result();
