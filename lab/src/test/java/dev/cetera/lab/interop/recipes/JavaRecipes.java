@@ -21,8 +21,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
-/// The operations of `go-recipes`, with the Java client. It uses only the API of 738051a7, so that it also runs with
-/// that client. Confined to the test's thread; each operation has a thread of its own.
+/// The operations of `go-recipes`, with the Java client. Confined to the test's thread; each operation has a
+/// thread of its own.
 final class JavaRecipes implements Recipes {
     private final Client client;
     private final Map<Integer, Actor> actors = new HashMap<>();
@@ -30,18 +30,6 @@ final class JavaRecipes implements Recipes {
 
     JavaRecipes(String endpoint) {
         client = Client.connect(endpoint);
-    }
-
-    /// Serves a [RecipesProcess].
-    public static void main(String[] args) {
-        try (var recipes = new JavaRecipes(args[0])) {
-            for (var line = IO.readln(); line != null; line = IO.readln()) {
-                var fields = line.split(" ", 5);
-                var _ = recipes.start(Integer.parseInt(fields[1]), fields[2], fields[3], fields[4])
-                        .whenComplete((result, failure) ->
-                                IO.println(fields[0] + (failure == null ? " ok " + result : " error " + failure)));
-            }
-        }
     }
 
     @Override

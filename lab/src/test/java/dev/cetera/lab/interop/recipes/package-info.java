@@ -1,4 +1,4 @@
-/// The Java client's recipes beside those of etcd's Go client and of an earlier build.
+/// The Java client's recipes beside those of etcd's Go client.
 @NullMarked
 package dev.cetera.lab.interop.recipes;
 

@@ -22,7 +22,6 @@ import dev.cetera.schema.Snapshot;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.TestScope;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,7 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Other programs finish an interrupted compaction, and a large one fits in a small heap.
+/// etcd and Cetera finish an interrupted compaction, and a large one fits in a small heap.
 @Tag("interop")
 @Tag("release")
 class CompactionInteropTest {
@@ -49,7 +48,7 @@ class CompactionInteropTest {
     }
 
     @Test
-    void etcdAndTheLastReleaseFinishAHalfCompactedDirectory() throws Exception {
+    void etcdAndCeteraFinishAHalfCompactedDirectory() throws Exception {
         var reference = member("reference").start(Program.etcd("3.7"));
         compact(reference, write(reference, 1), true);
         long secondRevision = write(reference, 2);
@@ -61,16 +60,13 @@ class CompactionInteropTest {
 
         var member = member("m1");
         var halfCompacted = interruptSecondCompaction(member);
-        var released = releasedBuild("edd2b6e3");
-        for (var successor : List.of("etcd", "released with its index", "released without", "this build")) {
+        for (var successor : List.of("etcd", "Cetera with its index", "Cetera without")) {
             Directories.delete(member.dataDir());
             copy(halfCompacted, member.dataDir());
             if (successor.endsWith("without")) {
                 Directories.delete(member.dataDir().resolve("member/index"));
             }
-            var program = successor.equals("etcd")
-                    ? Program.etcd("3.7")
-                    : successor.startsWith("released") ? released : Program.underTest();
+            var program = successor.equals("etcd") ? Program.etcd("3.7") : Program.underTest();
             long logStart = member.logLength();
             member.start(program);
             awaitLog(member, logStart, "finished scheduled compaction");
@@ -228,22 +224,5 @@ class CompactionInteropTest {
         var _ = Namespaces.run(
                 new ProcessBuilder("cp", "-a", from.toString(), to.toString()).redirectErrorStream(true));
         return to;
-    }
-
-    /// Builds a commit of this repository's history, without AOT training.
-    private Program releasedBuild(String commit) throws IOException, InterruptedException {
-        var checkout = Files.createDirectory(scope.directory().resolve(commit));
-        var program = new Program(
-                commit, List.of(checkout.resolve("bin/cetera").toString()), Map.of("CETERA_JAVA_OPTS", "-Xshare:auto"));
-        var build = new ProcessBuilder(
-                "sh",
-                "-ec",
-                "git -C \"$0\" archive $1 | tar --extract; bin/cetera --version",
-                Program.repository().toString(),
-                commit);
-        build.environment().remove("CETERA_BUILD");
-        build.environment().putAll(program.environment());
-        var _ = Namespaces.run(build.directory(checkout.toFile()).redirectErrorStream(true));
-        return program;
     }
 }
