@@ -66,9 +66,6 @@ public final class MemberSetting {
                     "catch-up-wal-bytes",
                     "0",
                     "Disk space beyond --max-wals for members that catch up; 0 selects the default.");
-    static final Setting<Boolean> WARM_UP = MEMBER.withSupport(IGNORED)
-            .ceteraOnly()
-            .bool("warm-up", "true", "Accepted for compatibility with earlier builds.");
     static final Setting<String> CORS = MEMBER.withSupport(CONFIG_COMPONENT)
             .text(
                     "cors",
