@@ -49,6 +49,10 @@ public final class Maintenance {
     /// @param dbSize the size of its backend file in bytes
     /// @param leader the ID of the leader that it knows; 0 if none
     /// @param raftAppliedIndex 0 for members older than 3.4, which leave the following components unset too
+    /// @param storageVersion the schema version of the backend, such as `3.6.0`; empty for members older than 3.6,
+    ///     which leave the following components unset too
+    /// @param dbSizeQuota the backend quota in bytes
+    /// @param downgradeTarget the target version while a downgrade is enabled
     public record StatusResponse(
             Header header,
             String version,
@@ -59,20 +63,14 @@ public final class Maintenance {
             long raftAppliedIndex,
             List<String> errors,
             long dbSizeInUse,
-            Cluster.Role role) {
+            Cluster.Role role,
+            String storageVersion,
+            long dbSizeQuota,
+            Optional<String> downgradeTarget) {
         public StatusResponse {
             errors = List.copyOf(errors);
         }
     }
-
-    /// The status of a member, with the fields of etcd 3.6. Older members leave those empty or 0. This is a separate
-    /// record because a new component in [StatusResponse] would break record patterns.
-    ///
-    /// @param storageVersion the schema version of the backend, such as `3.6.0`
-    /// @param dbSizeQuota the backend quota in bytes
-    /// @param downgradeTarget the target version while a downgrade is enabled
-    public record DetailedStatusResponse(
-            StatusResponse status, String storageVersion, long dbSizeQuota, Optional<String> downgradeTarget) {}
 
     /// The response to a downgrade request.
     ///
@@ -90,12 +88,8 @@ public final class Maintenance {
     /// The hash of the key-value store, which is equal on members with the same state.
     ///
     /// @param hash the unsigned hash of the keys and values up to a revision
-    public record HashKvResponse(Header header, int hash, long compactRevision) {}
-
-    /// A hash of the key-value store, with the field of etcd 3.6.
-    ///
-    /// @param hashRevision the revision up to which the member hashed; 0 from members that do not report it
-    public record DetailedHashKvResponse(HashKvResponse hashKv, long hashRevision) {}
+    /// @param hashRevision that revision; 0 for members older than 3.6
+    public record HashKvResponse(Header header, int hash, long compactRevision, long hashRevision) {}
 
     /// Returns the asynchronous form of this service.
     public Async async() {
@@ -127,11 +121,6 @@ public final class Maintenance {
         return CallInvoker.await(async().status(endpoint));
     }
 
-    /// Returns the status of the member at `endpoint`, with its storage version, quota and downgrade.
-    public DetailedStatusResponse detailedStatus(String endpoint) {
-        return CallInvoker.await(async().detailedStatus(endpoint));
-    }
-
     /// Defragments the backend of the member at `endpoint`.
     public DoneResponse defragment(String endpoint) {
         return CallInvoker.await(async().defragment(endpoint));
@@ -147,11 +136,6 @@ public final class Maintenance {
     /// @param revision the revision to hash up to; 0 for the current one
     public HashKvResponse hashKv(String endpoint, long revision) {
         return CallInvoker.await(async().hashKv(endpoint, revision));
-    }
-
-    /// Like [#hashKv], and also returns the revision that was hashed.
-    public DetailedHashKvResponse detailedHashKv(String endpoint, long revision) {
-        return CallInvoker.await(async().detailedHashKv(endpoint, revision));
     }
 
     /// Checks that the cluster can be downgraded to `version`, such as `3.5`, and changes nothing.
@@ -244,17 +228,12 @@ public final class Maintenance {
 
         /// The asynchronous form of [Maintenance#status].
         public CompletableFuture<StatusResponse> status(String endpoint) {
-            return ChainedFuture.of(detailedStatus(endpoint), DetailedStatusResponse::status);
-        }
-
-        /// The asynchronous form of [Maintenance#detailedStatus].
-        public CompletableFuture<DetailedStatusResponse> detailedStatus(String endpoint) {
             return calls.withEndpoint(endpoint)
                     .call(
                             MaintenanceGrpc.getStatusMethod(),
                             StatusRequest.getDefaultInstance(),
                             RetryPolicy.ALWAYS,
-                            Maintenance::toDetailedStatus);
+                            Maintenance::toStatus);
         }
 
         /// The asynchronous form of [Maintenance#defragment].
@@ -279,21 +258,15 @@ public final class Maintenance {
 
         /// The asynchronous form of [Maintenance#hashKv].
         public CompletableFuture<HashKvResponse> hashKv(String endpoint, long revision) {
-            return ChainedFuture.of(detailedHashKv(endpoint, revision), DetailedHashKvResponse::hashKv);
-        }
-
-        /// The asynchronous form of [Maintenance#detailedHashKv].
-        public CompletableFuture<DetailedHashKvResponse> detailedHashKv(String endpoint, long revision) {
             return calls.withEndpoint(endpoint)
                     .call(
                             MaintenanceGrpc.getHashKVMethod(),
                             HashKVRequest.newBuilder().setRevision(revision).build(),
                             RetryPolicy.ALWAYS,
-                            response -> new DetailedHashKvResponse(
-                                    new HashKvResponse(
-                                            Protos.header(response.getHeader()),
-                                            response.getHash(),
-                                            response.getCompactRevision()),
+                            response -> new HashKvResponse(
+                                    Protos.header(response.getHeader()),
+                                    response.getHash(),
+                                    response.getCompactRevision(),
                                     response.getHashRevision()));
         }
 
@@ -335,8 +308,9 @@ public final class Maintenance {
         }
     }
 
-    private static DetailedStatusResponse toDetailedStatus(dev.cetera.api.etcdserverpb.StatusResponse response) {
-        var status = new StatusResponse(
+    private static StatusResponse toStatus(dev.cetera.api.etcdserverpb.StatusResponse response) {
+        var downgrade = response.getDowngradeInfo();
+        return new StatusResponse(
                 Protos.header(response.getHeader()),
                 response.getVersion(),
                 response.getDbSize(),
@@ -346,10 +320,7 @@ public final class Maintenance {
                 response.getRaftAppliedIndex(),
                 response.getErrorsList(),
                 response.getDbSizeInUse(),
-                response.getIsLearner() ? Cluster.Role.LEARNER : Cluster.Role.VOTER);
-        var downgrade = response.getDowngradeInfo();
-        return new DetailedStatusResponse(
-                status,
+                response.getIsLearner() ? Cluster.Role.LEARNER : Cluster.Role.VOTER,
                 response.getStorageVersion(),
                 response.getDbSizeQuota(),
                 downgrade.getEnabled() ? Optional.of(downgrade.getTargetVersion()) : Optional.empty());

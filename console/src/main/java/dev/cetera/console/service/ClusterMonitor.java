@@ -97,7 +97,7 @@ public final class ClusterMonitor {
         long commitIndex = locatedMembers.stream()
                 .map(locatedMember -> locatedMember.probe().status())
                 .filter(Objects::nonNull)
-                .mapToLong(status -> status.status().raftIndex())
+                .mapToLong(Maintenance.StatusResponse::raftIndex)
                 .max()
                 .orElse(0);
         var activeAlarms = resultOrNull(alarms);
@@ -143,12 +143,10 @@ public final class ClusterMonitor {
         return new Member(id(locatedMember), member.name(), probe.endpoint(), role, status, probe.problem());
     }
 
-    private static Status status(
-            Maintenance.DetailedStatusResponse detailed, long commitIndex, @Nullable MetricsSample sample) {
-        var status = detailed.status();
+    private static Status status(Maintenance.StatusResponse status, long commitIndex, @Nullable MetricsSample sample) {
         // Older releases report neither the applied index nor the quota.
         long appliedIndex = status.raftAppliedIndex() > 0 ? status.raftAppliedIndex() : status.raftIndex();
-        long quota = detailed.dbSizeQuota() > 0 || sample == null ? detailed.dbSizeQuota() : sample.quota();
+        long quota = status.dbSizeQuota() > 0 || sample == null ? status.dbSizeQuota() : sample.quota();
         return new Status(
                 status.version(),
                 sample == null ? MetricsSample.UNKNOWN_PROGRAM : sample.program(),

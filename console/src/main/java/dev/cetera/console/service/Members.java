@@ -4,7 +4,7 @@ import dev.cetera.client.Client;
 import dev.cetera.client.Cluster;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.Maintenance;
-import dev.cetera.client.Maintenance.DetailedStatusResponse;
+import dev.cetera.client.Maintenance.StatusResponse;
 import dev.cetera.console.service.ConsoleException.Problem;
 import dev.cetera.console.service.ConsoleException.Reason;
 import java.time.Duration;
@@ -32,7 +32,7 @@ public final class Members {
     /// The outcome of a status request: either `status` or `problem`.
     record Probe(
             String endpoint,
-            @Nullable DetailedStatusResponse status,
+            @Nullable StatusResponse status,
             @Nullable Problem problem,
             double seconds) {}
 
@@ -56,7 +56,7 @@ public final class Members {
         for (var probe : endpointProbes.stream().map(CompletableFuture::join).toList()) {
             byEndpoint.put(probe.endpoint(), probe);
             if (probe.status() != null) {
-                byId.put(probe.status().status().header().memberId(), probe);
+                byId.put(probe.status().header().memberId(), probe);
             }
         }
         var futures = new ArrayList<CompletableFuture<ProbedMember>>();
@@ -74,7 +74,7 @@ public final class Members {
 
     /// Fails a probe that reached a different member. Members often advertise the same URL, such as localhost.
     private static Probe checkMemberId(Cluster.Member member, Probe probe) {
-        return probe.status() == null || probe.status().status().header().memberId() == member.id()
+        return probe.status() == null || probe.status().header().memberId() == member.id()
                 ? probe
                 : failedProbe(probe.endpoint(), "another member responds at the advertised URL");
     }
@@ -88,7 +88,7 @@ public final class Members {
             return client.maintenance()
                     .within(timeout)
                     .async()
-                    .detailedStatus(endpoint)
+                    .status(endpoint)
                     .handle((status, failure) -> new Probe(
                             endpoint,
                             status,
@@ -110,7 +110,7 @@ public final class Members {
 
     static boolean isLeader(ProbedMember probed) {
         var status = probed.probe().status();
-        return status != null && status.status().leader() == probed.member().id();
+        return status != null && status.leader() == probed.member().id();
     }
 
     /// Transfers leadership to a member.

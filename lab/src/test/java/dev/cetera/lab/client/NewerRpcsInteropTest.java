@@ -47,9 +47,9 @@ class NewerRpcsInteropTest {
         Await.await(
                 "a storage version",
                 TIMEOUT,
-                () -> maintenance.detailedStatus(endpoint).storageVersion().equals("3.7.0"));
-        assertThat(maintenance.detailedStatus(endpoint).dbSizeQuota()).isEqualTo(2L << 30);
-        assertThat(maintenance.detailedHashKv(endpoint, 0).hashRevision()).isEqualTo(revision);
+                () -> maintenance.status(endpoint).storageVersion().equals("3.7.0"));
+        assertThat(maintenance.status(endpoint).dbSizeQuota()).isEqualTo(2L << 30);
+        assertThat(maintenance.hashKv(endpoint, 0).hashRevision()).isEqualTo(revision);
         try (var snapshot = maintenance.snapshot()) {
             assertThat(snapshot.readAllBytes()).isNotEmpty();
             assertThat(snapshot.storageVersion()).isEqualTo("3.7.0");
@@ -62,11 +62,11 @@ class NewerRpcsInteropTest {
         assertThat(client.auth().status().authRevision()).isEqualTo(statusBefore.authRevision() + 1);
 
         assertThat(maintenance.validateDowngrade("3.6").clusterVersion()).isEqualTo("3.7");
-        assertThat(maintenance.detailedStatus(endpoint).downgradeTarget()).isEmpty();
+        assertThat(maintenance.status(endpoint).downgradeTarget()).isEmpty();
         maintenance.enableDowngrade("3.6");
-        assertThat(maintenance.detailedStatus(endpoint).downgradeTarget()).contains("3.6.0");
+        assertThat(maintenance.status(endpoint).downgradeTarget()).contains("3.6.0");
         maintenance.cancelDowngrade();
-        assertThat(maintenance.detailedStatus(endpoint).downgradeTarget()).isEmpty();
+        assertThat(maintenance.status(endpoint).downgradeTarget()).isEmpty();
     }
 
     @ParameterizedTest
