@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -184,7 +185,7 @@ class DiscoveryStepTest {
             admin.auth().addUser("root", "secret");
             admin.auth().grantRole("root", "root");
             admin.auth().enable();
-            var config = config(
+            Function<String, Config> withPassword = password -> config(
                     "a",
                     0,
                     v3DiscoveryFlags(
@@ -193,9 +194,10 @@ class DiscoveryStepTest {
                             "--discovery-cert=" + identity.certificate(),
                             "--discovery-key=" + identity.key(),
                             "--discovery-user=root",
-                            "--discovery-password=secret"));
+                            "--discovery-password=" + password));
 
-            assertFails(config.toBuilder().set("discovery-password", "wrong").build(), "authentication failed");
+            assertFails(withPassword.apply("wrong"), "authentication failed");
+            var config = withPassword.apply("secret");
             try (var sockets = new ClientSockets(config)) {
                 assertThat(Standalone.discover(config, sockets).bootstrap())
                         .isEqualTo(new Config.Bootstrap("a=http://127.0.0.1:0", "t"));

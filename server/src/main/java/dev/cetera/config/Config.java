@@ -1,6 +1,5 @@
 package dev.cetera.config;
 
-import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.cetera.config.Clustering.Beginning;
 import dev.cetera.config.Clustering.Caution;
 import dev.cetera.config.Clustering.Restart;
@@ -9,92 +8,22 @@ import dev.cetera.config.FlagReader.FatalConfigException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// The configuration of a member. Create one with [#ofFlags] or [#builder]. Immutable.
+/// The validated configuration of a member. Create one with [#ofFlags] or `Cetera.builder()`.
 ///
-/// The components of this record and of its nested records are fixed. New flags are added to [Settings].
-///
-/// @param name       the member's human-readable name, unique in the cluster
-/// @param dataDir    the data directory; never empty
-/// @param walDir     a dedicated WAL directory, or null for the one inside the data directory
-/// @param addresses  the listen and advertise URLs
-/// @param bootstrap  the initial cluster
-/// @param clustering how the member joins and checks its cluster
-/// @param raft       Raft timing and log retention
-/// @param limits     the backend quota and request limits
-/// @param keepAlive  gRPC keepalive on client connections
-/// @param logging    log levels and destination
-/// @param metrics    the level of detail of the metrics
-/// @param security   TLS and authentication tokens
-/// @param web        CORS and host name checks
-/// @param retention  how much history auto-compaction keeps
-/// @param freeSpace  whether the backend file shrinks online
-/// @param progressIntervalNanos the interval of progress notifications to idle watches that request them
-/// @param profiling  whether the profiling endpoints are served
-/// @param settings   the flags that have no component of their own
-public record Config(
-        String name,
-        String dataDir,
-        @Nullable String walDir,
-        Addresses addresses,
-        Bootstrap bootstrap,
-        Clustering clustering,
-        Raft raft,
-        Limits limits,
-        KeepAlive keepAlive,
-        Logging logging,
-        MetricsDetail metrics,
-        Security security,
-        Web web,
-        Retention retention,
-        FreeSpace freeSpace,
-        long progressIntervalNanos,
-        Profiling profiling,
-        Settings settings) {
+/// [#settings] has the value of every flag. The other methods group related flags. Immutable.
+public final class Config {
     private static final long DEFAULT_PROGRESS_NANOS = TimeUnit.MINUTES.toNanos(10);
     private static final long MIN_PROGRESS_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /// Creates a configuration with [Settings#DEFAULTS]. To copy a configuration, use [#toBuilder].
-    public Config(
-            String name,
-            String dataDir,
-            @Nullable String walDir,
-            Addresses addresses,
-            Bootstrap bootstrap,
-            Clustering clustering,
-            Raft raft,
-            Limits limits,
-            KeepAlive keepAlive,
-            Logging logging,
-            MetricsDetail metrics,
-            Security security,
-            Web web,
-            Retention retention,
-            FreeSpace freeSpace,
-            long progressIntervalNanos,
-            Profiling profiling) {
-        this(
-                name,
-                dataDir,
-                walDir,
-                addresses,
-                bootstrap,
-                clustering,
-                raft,
-                limits,
-                keepAlive,
-                logging,
-                metrics,
-                security,
-                web,
-                retention,
-                freeSpace,
-                progressIntervalNanos,
-                profiling,
-                Settings.DEFAULTS);
+    private final Settings settings;
+    private final Retention retention;
+
+    private Config(Settings settings, Retention retention) {
+        this.settings = settings;
+        this.retention = retention;
     }
 
     /// The URLs that the member listens on and advertises. The lists are sorted; only `listenMetrics` may be empty.
@@ -265,289 +194,169 @@ public record Config(
         }
     }
 
-    /// Returns a builder that starts from the default of every flag.
-    public static Builder builder() {
-        return ofFlags().toBuilder();
-    }
-
-    /// Returns a builder that starts from this configuration.
-    public Builder toBuilder() {
-        return new Builder(this);
-    }
-
-    /// Builds a [Config]. Each method replaces the component of the same name.
-    ///
-    /// Like the constructors, and unlike [Config#ofFlags], the builder neither checks components against each other
-    /// nor derives one from another: a new name changes neither the data directory nor the initial cluster.
-    ///
-    /// Confined to one thread.
-    public static final class Builder {
-        private String name;
-        private String dataDir;
-        private @Nullable String walDir;
-        private Addresses addresses;
-        private Bootstrap bootstrap;
-        private Clustering clustering;
-        private Raft raft;
-        private Limits limits;
-        private KeepAlive keepAlive;
-        private Logging logging;
-        private MetricsDetail metrics;
-        private Security security;
-        private Web web;
-        private Retention retention;
-        private FreeSpace freeSpace;
-        private long progressIntervalNanos;
-        private Profiling profiling;
-        private Settings settings;
-
-        private Builder(Config source) {
-            name = source.name();
-            dataDir = source.dataDir();
-            walDir = source.walDir();
-            addresses = source.addresses();
-            bootstrap = source.bootstrap();
-            clustering = source.clustering();
-            raft = source.raft();
-            limits = source.limits();
-            keepAlive = source.keepAlive();
-            logging = source.logging();
-            metrics = source.metrics();
-            security = source.security();
-            web = source.web();
-            retention = source.retention();
-            freeSpace = source.freeSpace();
-            progressIntervalNanos = source.progressIntervalNanos();
-            profiling = source.profiling();
-            settings = source.settings();
-        }
-
-        @CanIgnoreReturnValue
-        public Builder name(String name) {
-            this.name = Objects.requireNonNull(name);
-            return this;
-        }
-
-        @CanIgnoreReturnValue
-        public Builder dataDir(String dataDir) {
-            this.dataDir = Objects.requireNonNull(dataDir);
-            return this;
-        }
-
-        @CanIgnoreReturnValue
-        public Builder walDir(@Nullable String walDir) {
-            this.walDir = walDir;
-            return this;
-        }
-
-        @CanIgnoreReturnValue
-        public Builder addresses(Addresses addresses) {
-            this.addresses = Objects.requireNonNull(addresses);
-            return this;
-        }
-
-        @CanIgnoreReturnValue
-        public Builder bootstrap(Bootstrap bootstrap) {
-            this.bootstrap = Objects.requireNonNull(bootstrap);
-            return this;
-        }
-
-        @CanIgnoreReturnValue
-        public Builder clustering(Clustering clustering) {
-            this.clustering = Objects.requireNonNull(clustering);
-            return this;
-        }
-
-        @CanIgnoreReturnValue
-        public Builder raft(Raft raft) {
-            this.raft = Objects.requireNonNull(raft);
-            return this;
-        }
-
-        @CanIgnoreReturnValue
-        public Builder limits(Limits limits) {
-            this.limits = Objects.requireNonNull(limits);
-            return this;
-        }
-
-        @CanIgnoreReturnValue
-        public Builder keepAlive(KeepAlive keepAlive) {
-            this.keepAlive = Objects.requireNonNull(keepAlive);
-            return this;
-        }
-
-        @CanIgnoreReturnValue
-        public Builder logging(Logging logging) {
-            this.logging = Objects.requireNonNull(logging);
-            return this;
-        }
-
-        @CanIgnoreReturnValue
-        public Builder metrics(MetricsDetail metrics) {
-            this.metrics = Objects.requireNonNull(metrics);
-            return this;
-        }
-
-        @CanIgnoreReturnValue
-        public Builder security(Security security) {
-            this.security = Objects.requireNonNull(security);
-            return this;
-        }
-
-        @CanIgnoreReturnValue
-        public Builder web(Web web) {
-            this.web = Objects.requireNonNull(web);
-            return this;
-        }
-
-        @CanIgnoreReturnValue
-        public Builder retention(Retention retention) {
-            this.retention = Objects.requireNonNull(retention);
-            return this;
-        }
-
-        @CanIgnoreReturnValue
-        public Builder freeSpace(FreeSpace freeSpace) {
-            this.freeSpace = Objects.requireNonNull(freeSpace);
-            return this;
-        }
-
-        @CanIgnoreReturnValue
-        public Builder progressIntervalNanos(long progressIntervalNanos) {
-            this.progressIntervalNanos = progressIntervalNanos;
-            return this;
-        }
-
-        @CanIgnoreReturnValue
-        public Builder profiling(Profiling profiling) {
-            this.profiling = Objects.requireNonNull(profiling);
-            return this;
-        }
-
-        @CanIgnoreReturnValue
-        public Builder settings(Settings settings) {
-            this.settings = Objects.requireNonNull(settings);
-            return this;
-        }
-
-        /// Changes one of the [Settings], as [Settings#with] does.
-        @CanIgnoreReturnValue
-        public Builder set(String flag, String value) {
-            return settings(settings.with(flag, value));
-        }
-
-        public Config build() {
-            return new Config(
-                    name,
-                    dataDir,
-                    walDir,
-                    addresses,
-                    bootstrap,
-                    clustering,
-                    raft,
-                    limits,
-                    keepAlive,
-                    logging,
-                    metrics,
-                    security,
-                    web,
-                    retention,
-                    freeSpace,
-                    progressIntervalNanos,
-                    profiling,
-                    settings);
-        }
-    }
-
     /// Converts flags that [FlagReader] has validated.
     static Config of(Flags flags) throws FatalConfigException {
-        var walDir = flags.get(MemberSetting.WAL_DIR);
-        var tickAdvance =
-                flags.get(MemberSetting.INITIAL_ELECTION_TICK_ADVANCE) ? TickAdvance.FAST_FORWARD : TickAdvance.WAIT;
-        return new Config(
-                flags.get(MemberSetting.NAME),
-                flags.get(MemberSetting.DATA_DIR),
-                walDir.isEmpty() ? null : walDir,
-                new Addresses(
-                        flags.get(MemberSetting.LISTEN_PEER_URLS),
-                        flags.get(MemberSetting.LISTEN_CLIENT_URLS),
-                        flags.urls(MemberSetting.LISTEN_METRICS_URLS),
-                        flags.get(MemberSetting.INITIAL_ADVERTISE_PEER_URLS),
-                        flags.get(MemberSetting.ADVERTISE_CLIENT_URLS)),
-                new Bootstrap(flags.get(MemberSetting.INITIAL_CLUSTER), flags.get(MemberSetting.INITIAL_CLUSTER_TOKEN)),
-                clustering(flags),
-                new Raft(
-                        flags.get(MemberSetting.HEARTBEAT_INTERVAL),
-                        flags.get(MemberSetting.ELECTION_TIMEOUT),
-                        tickAdvance,
-                        flags.get(MemberSetting.SNAPSHOT_COUNT),
-                        flags.get(MemberSetting.MAX_SNAPSHOTS),
-                        flags.get(MemberSetting.MAX_WALS)),
-                new Limits(
-                        flags.get(MemberSetting.QUOTA_BACKEND_BYTES),
-                        Math.toIntExact(flags.get(MemberSetting.MAX_TXN_OPS)),
-                        Math.toIntExact(flags.get(MemberSetting.MAX_REQUEST_BYTES))),
-                new KeepAlive(
-                        flags.get(MemberSetting.GRPC_KEEPALIVE_MIN_TIME).toNanos(),
-                        flags.get(MemberSetting.GRPC_KEEPALIVE_INTERVAL).toNanos(),
-                        flags.get(MemberSetting.GRPC_KEEPALIVE_TIMEOUT).toNanos()),
-                new Logging(
-                        flags.get(MemberSetting.DEBUG) ? Verbosity.DEBUG : Verbosity.INFO,
-                        flags.get(MemberSetting.LOG_PACKAGE_LEVELS),
-                        Output.valueOf(flags.get(MemberSetting.LOG_OUTPUT).toUpperCase(Locale.ROOT))),
-                flags.get(MemberSetting.METRICS).equals("extensive") ? MetricsDetail.EXTENSIVE : MetricsDetail.BASIC,
-                security(flags),
-                new Web(
-                        FlagValues.parseSet(flags.get(MemberSetting.CORS)),
-                        FlagValues.parseSet(flags.get(MemberSetting.HOST_WHITELIST))),
-                FlagValidator.retention(flags),
-                flags.get(MemberSetting.ONLINE_DEFRAG) ? FreeSpace.GIVEN_BACK : FreeSpace.KEPT,
-                progressIntervalNanos(flags),
-                flags.get(MemberSetting.ENABLE_PPROF) || flags.get(MemberSetting.DEBUG)
-                        ? Profiling.SERVED
-                        : Profiling.NONE,
-                Settings.of(flags));
+        return new Config(Settings.of(flags), FlagValidator.retention(flags));
     }
 
-    /// As in etcd, 0 and negative values select the default.
-    private static long progressIntervalNanos(Flags flags) {
-        long nanos = flags.get(MemberSetting.WATCH_PROGRESS_NOTIFY_INTERVAL).toNanos();
+    /// Returns a copy with the initial cluster that discovery has found. A start validates it.
+    public Config withDiscovered(Bootstrap bootstrap) {
+        return new Config(
+                settings.with(MemberSetting.INITIAL_CLUSTER.name(), bootstrap.initialCluster())
+                        .with(MemberSetting.INITIAL_CLUSTER_TOKEN.name(), bootstrap.token()),
+                retention);
+    }
+
+    /// Returns a copy without `--discovery-srv`.
+    public Config withoutSrvDiscovery() {
+        return new Config(settings.with(MemberSetting.DISCOVERY_SRV.name(), ""), retention);
+    }
+
+    public Settings settings() {
+        return settings;
+    }
+
+    /// Returns the member's human-readable name, which is unique in the cluster.
+    public String name() {
+        return settings.get(MemberSetting.NAME);
+    }
+
+    /// Returns the data directory; never empty.
+    public String dataDir() {
+        return settings.get(MemberSetting.DATA_DIR);
+    }
+
+    /// Returns a dedicated WAL directory, or null for the one inside the data directory.
+    public @Nullable String walDir() {
+        var walDir = settings.get(MemberSetting.WAL_DIR);
+        return walDir.isEmpty() ? null : walDir;
+    }
+
+    public Addresses addresses() {
+        return new Addresses(
+                settings.get(MemberSetting.LISTEN_PEER_URLS),
+                settings.get(MemberSetting.LISTEN_CLIENT_URLS),
+                Flags.parseUrls(settings.get(MemberSetting.LISTEN_METRICS_URLS)),
+                settings.get(MemberSetting.INITIAL_ADVERTISE_PEER_URLS),
+                settings.get(MemberSetting.ADVERTISE_CLIENT_URLS));
+    }
+
+    public Bootstrap bootstrap() {
+        return new Bootstrap(
+                settings.get(MemberSetting.INITIAL_CLUSTER), settings.get(MemberSetting.INITIAL_CLUSTER_TOKEN));
+    }
+
+    public Clustering clustering() {
+        return new Clustering(
+                settings.get(MemberSetting.INITIAL_CLUSTER_STATE).equals(FlagValidator.EXISTING)
+                        ? Beginning.JOIN
+                        : Beginning.FOUND,
+                settings.get(MemberSetting.FORCE_NEW_CLUSTER) ? Restart.ALONE : Restart.AS_MEMBER,
+                settings.get(MemberSetting.STRICT_RECONFIG_CHECK) ? Caution.STRICT : Caution.NONE,
+                settings.get(MemberSetting.PRE_VOTE),
+                FeatureGate.INITIAL_CORRUPT_CHECK.isEnabled(settings),
+                settings.get(MemberSetting.CORRUPT_CHECK_TIME).toNanos());
+    }
+
+    public Raft raft() {
+        return new Raft(
+                settings.get(MemberSetting.HEARTBEAT_INTERVAL),
+                settings.get(MemberSetting.ELECTION_TIMEOUT),
+                settings.get(MemberSetting.INITIAL_ELECTION_TICK_ADVANCE) ? TickAdvance.FAST_FORWARD : TickAdvance.WAIT,
+                settings.get(MemberSetting.SNAPSHOT_COUNT),
+                settings.get(MemberSetting.MAX_SNAPSHOTS),
+                settings.get(MemberSetting.MAX_WALS));
+    }
+
+    public Limits limits() {
+        return new Limits(
+                settings.get(MemberSetting.QUOTA_BACKEND_BYTES),
+                Math.toIntExact(settings.get(MemberSetting.MAX_TXN_OPS)),
+                Math.toIntExact(settings.get(MemberSetting.MAX_REQUEST_BYTES)));
+    }
+
+    public KeepAlive keepAlive() {
+        return new KeepAlive(
+                settings.get(MemberSetting.GRPC_KEEPALIVE_MIN_TIME).toNanos(),
+                settings.get(MemberSetting.GRPC_KEEPALIVE_INTERVAL).toNanos(),
+                settings.get(MemberSetting.GRPC_KEEPALIVE_TIMEOUT).toNanos());
+    }
+
+    public Logging logging() {
+        return new Logging(
+                settings.get(MemberSetting.DEBUG) ? Verbosity.DEBUG : Verbosity.INFO,
+                settings.get(MemberSetting.LOG_PACKAGE_LEVELS),
+                Output.valueOf(settings.get(MemberSetting.LOG_OUTPUT).toUpperCase(Locale.ROOT)));
+    }
+
+    public MetricsDetail metrics() {
+        return settings.get(MemberSetting.METRICS).equals("extensive") ? MetricsDetail.EXTENSIVE : MetricsDetail.BASIC;
+    }
+
+    public Security security() {
+        return new Security(
+                tls(TlsSide.CLIENT),
+                tls(TlsSide.PEER),
+                String.join(",", settings.get(MemberSetting.PEER_CERT_ALLOWED_CN)),
+                settings.get(MemberSetting.PEER_SKIP_CLIENT_SAN_VERIFICATION)
+                        ? PeerAddress.ANY
+                        : PeerAddress.MUST_BE_NAMED,
+                settings.get(MemberSetting.CIPHER_SUITES),
+                settings.get(MemberSetting.AUTH_TOKEN),
+                settings.get(MemberSetting.AUTH_TOKEN_TTL));
+    }
+
+    private Tls tls(TlsSide side) {
+        return new Tls(
+                settings.get(side.certFile),
+                settings.get(side.keyFile),
+                settings.get(side.caFile),
+                settings.get(side.trustedCaFile),
+                settings.get(side.crlFile),
+                settings.get(side.clientCertAuth),
+                settings.get(side.autoTls));
+    }
+
+    public Web web() {
+        return new Web(
+                FlagValues.parseSet(settings.get(MemberSetting.CORS)),
+                FlagValues.parseSet(settings.get(MemberSetting.HOST_WHITELIST)));
+    }
+
+    /// Returns how much history auto-compaction keeps.
+    public Retention retention() {
+        return retention;
+    }
+
+    public FreeSpace freeSpace() {
+        return settings.get(MemberSetting.ONLINE_DEFRAG) ? FreeSpace.GIVEN_BACK : FreeSpace.KEPT;
+    }
+
+    /// Returns the interval of progress notifications to idle watches. As in etcd, a flag of 0 or less selects the
+    /// default.
+    public long progressIntervalNanos() {
+        long nanos = settings.get(MemberSetting.WATCH_PROGRESS_NOTIFY_INTERVAL).toNanos();
         return nanos <= 0 ? DEFAULT_PROGRESS_NANOS : Math.max(nanos, MIN_PROGRESS_NANOS);
     }
 
-    private static Security security(Flags flags) {
-        return new Security(
-                tls(flags, TlsSide.CLIENT),
-                tls(flags, TlsSide.PEER),
-                flags.text(MemberSetting.PEER_CERT_ALLOWED_CN),
-                flags.get(MemberSetting.PEER_SKIP_CLIENT_SAN_VERIFICATION)
-                        ? PeerAddress.ANY
-                        : PeerAddress.MUST_BE_NAMED,
-                flags.get(MemberSetting.CIPHER_SUITES),
-                flags.get(MemberSetting.AUTH_TOKEN),
-                flags.get(MemberSetting.AUTH_TOKEN_TTL));
+    public Profiling profiling() {
+        return settings.get(MemberSetting.ENABLE_PPROF) || settings.get(MemberSetting.DEBUG)
+                ? Profiling.SERVED
+                : Profiling.NONE;
     }
 
-    private static Tls tls(Flags flags, TlsSide side) {
-        return new Tls(
-                flags.get(side.certFile),
-                flags.get(side.keyFile),
-                flags.get(side.caFile),
-                flags.get(side.trustedCaFile),
-                flags.get(side.crlFile),
-                flags.get(side.clientCertAuth),
-                flags.get(side.autoTls));
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof Config that && settings.equals(that.settings);
     }
 
-    private static Clustering clustering(Flags flags) {
-        return new Clustering(
-                flags.get(MemberSetting.INITIAL_CLUSTER_STATE).equals(FlagValidator.EXISTING)
-                        ? Beginning.JOIN
-                        : Beginning.FOUND,
-                flags.get(MemberSetting.FORCE_NEW_CLUSTER) ? Restart.ALONE : Restart.AS_MEMBER,
-                flags.get(MemberSetting.STRICT_RECONFIG_CHECK) ? Caution.STRICT : Caution.NONE,
-                flags.get(MemberSetting.PRE_VOTE),
-                FeatureGate.INITIAL_CORRUPT_CHECK.isEnabled(Settings.of(flags)),
-                flags.get(MemberSetting.CORRUPT_CHECK_TIME).toNanos());
+    @Override
+    public int hashCode() {
+        return settings.hashCode();
+    }
+
+    @Override
+    public String toString() {
+        return settings.toString();
     }
 }

@@ -30,9 +30,7 @@ record FlagSpec(String name, Kind kind, String defaultValue, List<String> choice
     }
 
     enum Support {
-        /// Accepted, and stored in a dedicated component of the configuration if it has an effect.
-        CONFIG_COMPONENT,
-        /// Accepted, and stored by name in the configuration's settings. Use this for new flags.
+        /// Accepted, and stored in the [Settings].
         SETTING,
         /// Accepted without effect, with a warning. Never for a flag that protects security or durability.
         IGNORED,

@@ -210,8 +210,13 @@ final class Flags {
 
     /// Parses the value as URLs, even if the flag is a string, as `--listen-metrics-urls` is.
     List<Url> urls(Setting<?> setting) {
+        return parseUrls(text(setting));
+    }
+
+    /// Parses a validated list of URLs, which may be empty.
+    static List<Url> parseUrls(String text) {
         try {
-            return text(setting).isEmpty() ? List.of() : Url.parseList(text(setting));
+            return text.isEmpty() ? List.of() : Url.parseList(text);
         } catch (BadLiteral e) {
             throw new IllegalStateException(e);
         }

@@ -1,7 +1,6 @@
 package dev.cetera.config;
 
 import static dev.cetera.config.FlagSpec.Kind.RETIRED;
-import static dev.cetera.config.FlagSpec.Support.CONFIG_COMPONENT;
 import static dev.cetera.config.FlagSpec.flag;
 
 import dev.cetera.config.FlagSpec.Support;
@@ -142,7 +141,7 @@ final class ServerFlags {
                 "vv",
                 "test.coverprofile",
                 "test.outputdir")) {
-            hidden.add(flag(name, RETIRED, "", CONFIG_COMPONENT, "Obsolete. Has no effect."));
+            hidden.add(flag(name, RETIRED, "", FlagSpec.Support.SETTING, "Obsolete. Has no effect."));
         }
         return List.copyOf(hidden);
     }

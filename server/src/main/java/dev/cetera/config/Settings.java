@@ -8,11 +8,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The values of the flags that have no component of their own in [Config], by flag name without dashes.
+/// The values of the flags that take effect, by flag name without dashes.
 ///
-/// Flags are added here because a new record component would break callers. Values are compared after parsing, so `60s`
-/// equals `1m`; equality ignores [#isSet]. A flag's old `experimental-` name is an alias for its current name. Every
-/// method throws [IllegalArgumentException] for a flag that is not a setting or has a different type.
+/// Values are compared after parsing, so `60s` equals `1m`; equality ignores [#isSet]. A flag's old `experimental-`
+/// name is an alias for its current name. Every method throws [IllegalArgumentException] for a flag that is not a
+/// setting or has a different type.
 ///
 /// The lookups by name are for applications. The server passes a [Setting], so that the compiler checks name and type.
 ///
@@ -41,7 +41,7 @@ public final class Settings {
         for (var spec : flags.specs()) {
             isSetByFlag.put(spec.name(), flags.isSet(spec.name()));
             if (spec.support() == FlagSpec.Support.SETTING) {
-                entries.put(spec.name(), parse(spec, flags.text(spec.name())));
+                entries.put(spec.name(), new Entry(spec, flags.get(new Setting<>(spec.name()))));
             }
         }
         return new Settings(
@@ -173,7 +173,7 @@ public final class Settings {
     private Entry entry(String flag) {
         var entry = entries.get(OldNames.currentName(flag));
         if (entry == null) {
-            throw new IllegalArgumentException("--" + flag + " is unknown or has its own component in Config");
+            throw new IllegalArgumentException("--" + flag + " is unknown or has no effect");
         }
         return entry;
     }

@@ -1,7 +1,5 @@
 package dev.cetera.config;
 
-import static dev.cetera.config.FlagSpec.Support.CONFIG_COMPONENT;
-
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -26,14 +24,13 @@ public final class TlsSide {
     private final FlagGroup crlGroup = new FlagGroup();
 
     private TlsSide(String role, String prefix) {
-        var served = group.withSupport(CONFIG_COMPONENT);
         var connections = role + " connections";
-        caFile = served.text(
+        caFile = group.text(
                 prefix + "ca-file",
                 "",
                 "Use --" + prefix + "trusted-ca-file and --" + prefix + "client-cert-auth instead.");
-        certFile = served.text(prefix + "cert-file", "", "Path to the TLS certificate for " + connections + ".");
-        keyFile = served.text(prefix + "key-file", "", "Path to the TLS private key for " + connections + ".");
+        certFile = group.text(prefix + "cert-file", "", "Path to the TLS certificate for " + connections + ".");
+        keyFile = group.text(prefix + "key-file", "", "Path to the TLS private key for " + connections + ".");
         clientCertFile = group.text(
                 prefix + "client-cert-file",
                 "",
@@ -45,16 +42,15 @@ public final class TlsSide {
                 role + "-cert-allowed-hostname",
                 "",
                 "Comma-separated host names, one of which a " + role + " certificate must have as a SAN.");
-        clientCertAuth = served.bool(
+        clientCertAuth = group.bool(
                 prefix + "client-cert-auth",
                 "false",
                 "Require a certificate from a trusted CA on incoming " + connections + ".");
-        trustedCaFile = served.text(
+        trustedCaFile = group.text(
                 prefix + "trusted-ca-file", "", "Path to the trusted CA certificates for " + connections + ".");
-        autoTls = served.bool(
-                prefix + "auto-tls", "false", "Generate a self-signed certificate for " + connections + ".");
-        crlFile = crlGroup.withSupport(CONFIG_COMPONENT)
-                .text(role + "-crl-file", "", "Path to the revocation list for " + role + " certificates.");
+        autoTls =
+                group.bool(prefix + "auto-tls", "false", "Generate a self-signed certificate for " + connections + ".");
+        crlFile = crlGroup.text(role + "-crl-file", "", "Path to the revocation list for " + role + " certificates.");
     }
 
     /// Returns the flags of both sides, in the order of `--help`.

@@ -27,12 +27,12 @@ final class DiscoveryStep {
         if (!DiskMember.isNew(config)) {
             LOG.warning("discovery token ignored since a cluster has already been initialized");
             // As in etcd, peers' certificates are checked against their hosts from now on.
-            return config.toBuilder().set("discovery-srv", "").build();
+            return config.withoutSrvDiscovery();
         }
         if (Discovery.usesService(config)) {
             checkCanStart(config, sockets);
         }
-        return config.toBuilder().bootstrap(Discovery.join(config)).build();
+        return config.withDiscovered(Discovery.join(config));
     }
 
     /// Checks for the most common configuration errors first, because a registration permanently takes one of the

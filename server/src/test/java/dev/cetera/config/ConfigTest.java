@@ -16,7 +16,7 @@ final class ConfigTest {
             setting("number", Kind.UINT, "1"),
             setting("duration", Kind.DURATION, "1m"),
             setting("urls", Kind.URLS, ""),
-            new FlagSpec("component", Kind.STRING, "", List.of(), Support.CONFIG_COMPONENT, ""));
+            new FlagSpec("ignored", Kind.STRING, "", List.of(), Support.IGNORED, ""));
 
     private static FlagSpec setting(String name, Kind kind, String defaultValue) {
         return new FlagSpec(name, kind, defaultValue, List.of(), Support.SETTING, "");
@@ -29,56 +29,18 @@ final class ConfigTest {
     }
 
     @Test
-    void theConstructorWithoutSettingsCreatesAnEqualConfig() {
-        var config = Config.ofFlags("--name=a", "--enable-pprof");
-        var copy = new Config(
-                config.name(),
-                config.dataDir(),
-                config.walDir(),
-                config.addresses(),
-                config.bootstrap(),
-                config.clustering(),
-                config.raft(),
-                config.limits(),
-                config.keepAlive(),
-                config.logging(),
-                config.metrics(),
-                config.security(),
-                config.web(),
-                config.retention(),
-                config.freeSpace(),
-                config.progressIntervalNanos(),
-                config.profiling());
-        assertThat(copy).isEqualTo(config).hasSameHashCodeAs(config);
+    void everyFlagThatTakesEffectIsASetting() {
+        var config = Config.ofFlags("--name=a", "--max-wals=1", "--cert-file=c");
+        assertThat(config.settings().text("name")).isEqualTo("a");
+        assertThat(config.settings().text("data-dir")).isEqualTo("a.etcd");
+        assertThat(config.settings().number("max-wals")).isEqualTo(1);
+        assertThat(config.settings().text("cert-file")).isEqualTo("c");
     }
 
     @Test
-    void theBuilderStartsFromTheDefaults() {
-        assertThat(Config.builder().build()).isEqualTo(Config.ofFlags());
-        assertThat(Config.builder().dataDir("d").build()).isEqualTo(Config.ofFlags("--data-dir=d"));
-    }
-
-    @Test
-    void theBuilderCopiesAndReplacesEveryComponent() throws Exception {
-        var flags = "--name=a --wal-dir=w --advertise-client-urls=http://a:1 --pre-vote --max-wals=1 --max-txn-ops=1"
-                + " --grpc-keepalive-timeout=1s --debug --metrics=extensive --auto-tls --cors=* --online-defrag=false"
-                + " --auto-compaction-retention=1 --watch-progress-notify-interval=1s";
-        var config = Config.ofFlags(flags.split(" ", -1)).toBuilder()
-                .settings(settings())
-                .build();
-        assertThat(config.toBuilder().build()).isEqualTo(config);
-        var defaults = Config.ofFlags();
-        var builder = Config.builder();
-        for (var component : Config.class.getRecordComponents()) {
-            var value = component.getAccessor().invoke(config);
-            assertThat(value)
-                    .as(component.getName())
-                    .isNotEqualTo(component.getAccessor().invoke(defaults));
-            Config.Builder.class
-                    .getMethod(component.getName(), component.getType())
-                    .invoke(builder, value);
-        }
-        assertThat(builder.build()).isEqualTo(config);
+    void aConfigHasNoUnvalidatedConstructorAndPrintsNoValue() {
+        assertThat(Config.class.getConstructors()).isEmpty();
+        assertThat(Config.ofFlags("--name=secret").toString()).contains("name").doesNotContain("secret");
     }
 
     @Test
@@ -95,13 +57,11 @@ final class ConfigTest {
 
     @Test
     void settingsAreComparedAfterParsing() throws Exception {
-        var config = Config.builder().settings(settings()).build();
-        assertThat(config.toBuilder().set("duration", "60s").build())
-                .isEqualTo(config)
-                .hasSameHashCodeAs(config);
-        var changed = config.toBuilder().set("duration", "2m").build();
-        assertThat(changed).isNotEqualTo(config);
-        assertThat(changed.settings()).isEqualTo(settings("--duration=120s"));
+        assertThat(settings().with("duration", "2m")).isEqualTo(settings("--duration=120s"));
+        assertThat(Config.ofFlags("--grpc-keepalive-interval=120m"))
+                .isEqualTo(Config.ofFlags())
+                .hasSameHashCodeAs(Config.ofFlags())
+                .isNotEqualTo(Config.ofFlags("--grpc-keepalive-interval=1m"));
     }
 
     @Test
@@ -111,7 +71,7 @@ final class ConfigTest {
                 .isThrownBy(() -> settings.with("number", "x"))
                 .withMessage("invalid value \"x\" for flag -number: parse error");
         assertThatIllegalArgumentException().isThrownBy(() -> settings.with("unknown", "1"));
-        assertThatIllegalArgumentException().isThrownBy(() -> settings.with("component", "1"));
+        assertThatIllegalArgumentException().isThrownBy(() -> settings.with("ignored", "1"));
         assertThatIllegalArgumentException().isThrownBy(() -> settings.bool("number"));
     }
 

@@ -47,7 +47,7 @@ final class LaterReleasesTest {
         var settings = config("--experimental-compaction-batch-limit=7").settings();
         assertThat(settings.number("compaction-batch-limit")).isEqualTo(7);
         assertThat(settings.isSet("compaction-batch-limit")).isTrue();
-        assertThat(settings).isEqualTo(Settings.DEFAULTS.with("experimental-compaction-batch-limit", "7"));
+        assertThat(settings).isEqualTo(config("").settings().with("experimental-compaction-batch-limit", "7"));
         var run = (Outcome.Run) CommandLine.read(List.of(), Map.of("ETCD_EXPERIMENTAL_MEMORY_MLOCK", "true"));
         assertThat(run.config().settings().bool("memory-mlock")).isTrue();
     }

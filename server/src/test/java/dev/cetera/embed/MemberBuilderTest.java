@@ -60,7 +60,7 @@ class MemberBuilderTest {
                         "--election-timeout=2000",
                         "--quota-backend-bytes=4294967296",
                         "--max-request-bytes=4096",
-                        "--auto-compaction-retention=90m",
+                        "--auto-compaction-retention=5400000000000ns",
                         "--cert-file=c.pem",
                         "--key-file=c.key",
                         "--trusted-ca-file=ca.pem",
