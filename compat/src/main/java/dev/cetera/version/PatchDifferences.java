@@ -43,7 +43,7 @@ public final class PatchDifferences {
         if (!Feature.CHECKS_NESTED_TXN.in(Releases.appliedAt(cluster))) {
             return List.of();
         }
-        var referenceRelease = Releases.presentedAt(cluster, Releases.DEFAULT);
+        var referenceRelease = Releases.presentedAt(cluster, Releases.OLDEST);
         return BEHAVIOR_BY_MISSING_FEATURE.stream()
                 .filter(row ->
                         row.getKey().in(referenceRelease) && !row.getKey().in(peer))

@@ -13,8 +13,8 @@ public final class Releases {
             new Version(3, 6, 18),
             new Version(3, 7, 5));
 
-    /// The release of a new cluster unless another is requested, and of members of older clusters.
-    public static final Version DEFAULT = ALL.get(0);
+    /// The release of members of older clusters, and of a data directory that shows no other.
+    public static final Version OLDEST = ALL.get(0);
 
     public static final Version NEWEST = ALL.get(ALL.size() - 1);
 
@@ -42,7 +42,7 @@ public final class Releases {
         if (cluster == null) {
             return VersionPolicy.MIN_CLUSTER;
         }
-        return cluster.isBefore(DEFAULT.withoutPatch()) ? cluster : presentedAt(cluster, DEFAULT);
+        return cluster.isBefore(OLDEST.withoutPatch()) ? cluster : presentedAt(cluster, OLDEST);
     }
 
     /// Whether all releases that can be members at a cluster version agree on a feature.

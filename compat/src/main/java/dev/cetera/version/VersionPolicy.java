@@ -57,7 +57,7 @@ public final class VersionPolicy {
 
     /// Returns whether etcd at the new cluster version may reject or misread entries written before the change.
     public static boolean changesLogFormat(Version from, Version to) {
-        return to.isBefore(from) || (isDecided(from) && from.isBefore(to) && Releases.DEFAULT.isBefore(to));
+        return to.isBefore(from) || (isDecided(from) && from.isBefore(to) && Releases.OLDEST.isBefore(to));
     }
 
     /// Returns the later of two versions. The first may be null.

@@ -351,7 +351,7 @@ public final class Main {
         if (isNew
                 && !isJoining
                 && bootstrapPermission instanceof BootstrapPermission.Allowed
-                && release.equals(Releases.DEFAULT)
+                && release.equals(Releases.OLDEST)
                 && !config.settings().isSet(MemberSetting.INITIAL_CLUSTER_RELEASE)
                 && config.settings().get(MemberSetting.PROXY).equals("off")) {
             LOG.notice("if this member bootstraps a cluster, that has the default release " + release.shortText()

@@ -123,7 +123,7 @@ final class FlagReader {
         } catch (ConflictException | FatalConfigException _) {
             // --version must succeed in any environment.
         }
-        var defaultRelease = defaultsToNewestRelease(environment) ? Releases.NEWEST : Releases.DEFAULT;
+        var defaultRelease = defaultsToNewestRelease(environment) ? Releases.NEWEST : Releases.OLDEST;
         return Objects.requireNonNullElse(Releases.byName(name), defaultRelease).text();
     }
 

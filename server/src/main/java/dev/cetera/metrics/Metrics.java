@@ -51,7 +51,7 @@ public final class Metrics {
 
     /// The metrics of the member and its role in the cluster.
     public static final class Server extends Group {
-        private volatile Supplier<Version> release = () -> Releases.DEFAULT;
+        private volatile Supplier<Version> release = () -> Releases.OLDEST;
 
         public final Gauge hasLeader =
                 registry.gauge("etcd_server_has_leader", "Whether some member leads: 1, else 0.");

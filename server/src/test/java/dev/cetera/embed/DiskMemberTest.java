@@ -68,7 +68,7 @@ final class DiskMemberTest {
         var member = DiskMember.start(
                 config,
                 metrics,
-                new NodeFactory.PeerAccess(RaftTransport.NONE, PeerClient.NONE, new PresentedRelease(Releases.DEFAULT)),
+                new NodeFactory.PeerAccess(RaftTransport.NONE, PeerClient.NONE, new PresentedRelease(Releases.OLDEST)),
                 _ -> {});
         try {
             member.ready().get(60, TimeUnit.SECONDS);

@@ -39,7 +39,7 @@ final class HttpPipelineTest {
 
     @Test
     void pendingRequestReleasesItsBodyBuffer() {
-        var waitingRouter = MuxListener.StartupPolicy.WAIT.router(new CompletableFuture<>(), () -> Releases.DEFAULT);
+        var waitingRouter = MuxListener.StartupPolicy.WAIT.router(new CompletableFuture<>(), () -> Releases.OLDEST);
         var channel = new EmbeddedChannel(HttpPipeline.handlersAfterCodec(() -> waitingRouter, List.of(), 60_000)
                 .toArray(ChannelHandler[]::new));
         var body = Unpooled.copiedBuffer(new byte[10]);
@@ -87,7 +87,7 @@ final class HttpPipelineTest {
 
     /// Returns a connection whose router responds only to `/version`.
     private static EmbeddedChannel connect(FullSocket socket, List<ChannelHandler> frontHandlers) {
-        var router = MuxListener.StartupPolicy.WAIT.router(new CompletableFuture<>(), () -> Releases.DEFAULT);
+        var router = MuxListener.StartupPolicy.WAIT.router(new CompletableFuture<>(), () -> Releases.OLDEST);
         var channel = new EmbeddedChannel(socket);
         HttpPipeline.handlersAfterCodec(() -> router, frontHandlers, 60_000).forEach(channel.pipeline()::addLast);
         channel.freezeTime();
@@ -132,7 +132,7 @@ final class HttpPipelineTest {
                 var _ = ctx.writeAndFlush(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK));
             }
         };
-        var router = MuxListener.StartupPolicy.REFUSE.router(new CompletableFuture<>(), () -> Releases.DEFAULT);
+        var router = MuxListener.StartupPolicy.REFUSE.router(new CompletableFuture<>(), () -> Releases.OLDEST);
         for (var frontHandlers :
                 List.of(List.<ChannelHandler>of(), List.<ChannelHandler>of(new HttpPipeliningHandler(), service))) {
             servedCount.set(0);
@@ -182,7 +182,7 @@ final class HttpPipelineTest {
     /// Many clients poll once a minute, and would otherwise keep finding their connection closed.
     @Test
     void keepAliveIdleTimeoutIsLongerThanAMinute() {
-        var router = MuxListener.StartupPolicy.REFUSE.router(new CompletableFuture<>(), () -> Releases.DEFAULT);
+        var router = MuxListener.StartupPolicy.REFUSE.router(new CompletableFuture<>(), () -> Releases.OLDEST);
         var channel = new EmbeddedChannel(
                 HttpPipeline.handlersAfterCodec(() -> router, List.of(), 60_000).toArray(ChannelHandler[]::new));
         channel.freezeTime();

@@ -55,7 +55,7 @@ public final class PeerServer implements AutoCloseable {
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "127.0.0.1:0", listenerSecurity)),
                 LIMITS.maxMessageBytes(),
                 startupPolicy,
-                () -> Releases.DEFAULT,
+                () -> Releases.OLDEST,
                 frontHandlers,
                 timeouts);
     }

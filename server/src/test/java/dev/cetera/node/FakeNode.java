@@ -85,7 +85,7 @@ public final class FakeNode implements Node, AutoCloseable {
             new Availability(TimeSource.system(), 7_000_000_000L, Runnable::run, new Counter());
     private final MemberHealth health = new MemberHealth(TimeSource.system(), 7_000_000_000L);
     public volatile @Nullable String divergence;
-    public volatile Version release = Releases.DEFAULT;
+    public volatile Version release = Releases.OLDEST;
     public volatile boolean downgrading;
 
     /// Defragmentations end when this completes.

@@ -29,7 +29,7 @@ public record Program(Command<Session> root, Version release) {
         return switch (environment.getOrDefault(Product.PROGRAM_VARIABLE, "")) {
             case ETCDCTL -> new Program(etcdctl(), Releases.NEWEST);
             case ETCDUTL -> new Program(etcdutl(), Releases.NEWEST);
-            default -> new Program(Commands.ROOT, Releases.DEFAULT);
+            default -> new Program(Commands.ROOT, Releases.OLDEST);
         };
     }
 

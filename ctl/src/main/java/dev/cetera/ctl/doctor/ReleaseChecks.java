@@ -134,7 +134,7 @@ final class ReleaseChecks {
     }
 
     private static String restartWithLastPatch(Version release) {
-        return "# Restart it with etcd " + Releases.presentedAt(release, Releases.DEFAULT) + " or with Cetera.";
+        return "# Restart it with etcd " + Releases.presentedAt(release, Releases.OLDEST) + " or with Cetera.";
     }
 
     static void checkPatchMix(List<MemberState> members, Findings findings) {

@@ -29,7 +29,7 @@ public final class Output {
     }
 
     public Output(PrintStream stream, Encoding encoding, KeyValueMode mode) {
-        this(stream, encoding, mode, Releases.DEFAULT);
+        this(stream, encoding, mode, Releases.OLDEST);
     }
 
     /// Creates an output.

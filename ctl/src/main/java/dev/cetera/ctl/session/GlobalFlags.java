@@ -119,11 +119,11 @@ public final class GlobalFlags {
     /// Returns the etcdctl release whose output is selected.
     static Version outputRelease(Flags flags) throws CommandException {
         var name = flags.text(OUTPUT_RELEASE);
-        var release = name.isEmpty() ? Releases.DEFAULT : Releases.byName(name);
+        var release = name.isEmpty() ? Releases.OLDEST : Releases.byName(name);
         if (release == null) {
             throw new CommandException(
                     ExitCode.BAD_FEATURE,
-                    "unsupported output release " + GoStrconv.quote(name) + ": expected " + Releases.DEFAULT.shortText()
+                    "unsupported output release " + GoStrconv.quote(name) + ": expected " + Releases.OLDEST.shortText()
                             + " to " + Releases.NEWEST.shortText() + ", or latest");
         }
         return release;

@@ -56,7 +56,7 @@ public final class Session implements AutoCloseable {
     private final List<Target> targets = new ArrayList<>();
     private @Nullable Rpc rpc;
     private @Nullable Target target;
-    private Version outputRelease = Releases.DEFAULT;
+    private Version outputRelease = Releases.OLDEST;
 
     /// Creates a session for a parsed command line.
     ///

@@ -58,7 +58,7 @@ public final class V2Ctl {
         if (line.flags().isTrue(V2CommandLine.HELP.name())) {
             terminal.out().print(V2Help.page(line.command()));
         } else if (line.globals().isTrue("version")) {
-            terminal.out().print("etcdctl version: " + Releases.DEFAULT.text() + "\nAPI version: 2\n");
+            terminal.out().print("etcdctl version: " + Releases.OLDEST.text() + "\nAPI version: 2\n");
         } else if (action == null) {
             help(line.command(), line.arguments());
         } else {

@@ -152,7 +152,7 @@ final class V2Targets {
                 new Class<?>[] {Node.class},
                 (_, method, arguments) -> switch (method.getName()) {
                     case "v2" -> backend;
-                    case "release" -> Releases.DEFAULT;
+                    case "release" -> Releases.OLDEST;
                     default -> method.invoke(member, arguments);
                 });
     }

@@ -66,7 +66,7 @@ public final class Gateway {
         int maxJsonBytes = (int) Math.min(
                 Integer.MAX_VALUE - 8L, (long) JSON_BYTES_PER_PROTO_BYTE * maxMessageBytes + JSON_OVERHEAD_BYTES);
         callContext = new CallContext(channel, maxJsonBytes, ioTimeoutMillis, memory, responseMemory);
-        release = () -> Releases.DEFAULT;
+        release = () -> Releases.OLDEST;
     }
 
     private Gateway(CallContext callContext, Supplier<Version> release) {

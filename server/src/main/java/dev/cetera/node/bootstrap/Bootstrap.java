@@ -455,7 +455,7 @@ public final class Bootstrap {
     /// metadata.
     private InitialState initialStateOf(Wal.Metadata metadata) throws StartException {
         if (config.clustering().beginning() == Clustering.Beginning.JOIN) {
-            return new InitialState(metadata.nodeId(), metadata.clusterId(), List.of(), List.of(), Releases.DEFAULT);
+            return new InitialState(metadata.nodeId(), metadata.clusterId(), List.of(), List.of(), Releases.OLDEST);
         }
         var initialState = new NewCluster(config, environment).deriveInitialState();
         if (initialState.memberId() != metadata.nodeId() || initialState.clusterId() != metadata.clusterId()) {

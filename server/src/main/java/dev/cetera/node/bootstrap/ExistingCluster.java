@@ -77,7 +77,7 @@ final class ExistingCluster {
                         .toList();
         return releases.isEmpty()
                 ? config.initialRelease()
-                : Releases.presentedAt(VersionPolicy.lowest(releases), Releases.DEFAULT);
+                : Releases.presentedAt(VersionPolicy.lowest(releases), Releases.OLDEST);
     }
 
     /// Fails if the member has run before, which shows in the client URLs that it published at its first start.

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// Determines the release that a member presents from its start until it has caught up with its cluster.
 ///
 /// That is the newest cluster version in its files. A new member's files have no version yet, or only an outdated one,
-/// so it records the release that it was created with in `member/initial-release`. The file is absent for the default
+/// so it records the release that it was created with in `member/initial-release`. The file is absent for the oldest
 /// release, and applies until the member has published itself in a cluster that has a version. etcd ignores it.
 ///
 /// | Start | Release |
@@ -66,7 +66,7 @@ public final class StartRelease {
                 var stored = new StoredCluster(backend);
                 var recorded = readRecorded();
                 return Releases.presentedAt(
-                        stored.version(), recorded.equals(Releases.DEFAULT) ? inferFromBackend(stored) : recorded);
+                        stored.version(), recorded.equals(Releases.OLDEST) ? inferFromBackend(stored) : recorded);
             }
         } catch (IOException | RuntimeException e) {
             return config.initialRelease();
@@ -75,7 +75,7 @@ public final class StartRelease {
 
     /// Records the release of a new member. Must be called before its WAL is created.
     void record(Version release) throws IOException {
-        if (release.equals(Releases.DEFAULT)) {
+        if (release.equals(Releases.OLDEST)) {
             if (disk.exists(file)) {
                 disk.delete(file);
                 disk.syncDirectory(config.memberDir());
@@ -103,18 +103,18 @@ public final class StartRelease {
         if (version == null) {
             // Restored from a backup. The cluster decides its version anew and overwrites the row.
             try (var stored = backend.snapshot()) {
-                var restored = Releases.presentedAt(new StoredCluster(stored).version(), Releases.DEFAULT);
+                var restored = Releases.presentedAt(new StoredCluster(stored).version(), Releases.OLDEST);
                 if (VersionPolicy.isUpgrade(readRecorded(), restored)) {
                     record(restored);
                 }
             }
         }
-        if (!VersionPolicy.isDecided(version) && readRecorded().equals(Releases.DEFAULT)) {
+        if (!VersionPolicy.isDecided(version) && readRecorded().equals(Releases.OLDEST)) {
             record(inferFromPeers(memberId, backend, peers));
         }
         var recorded = readRecorded();
         var clusterRelease = Releases.presentedAt(version, recorded);
-        return recorded.equals(Releases.DEFAULT) || hasPublished(memberId, backend)
+        return recorded.equals(Releases.OLDEST) || hasPublished(memberId, backend)
                 ? clusterRelease
                 : VersionPolicy.max(recorded, clusterRelease);
     }
@@ -125,7 +125,7 @@ public final class StartRelease {
         try (var file = backend.snapshot()) {
             var stored = new StoredCluster(file);
             if (VersionPolicy.isDecided(stored.version())) {
-                return Releases.DEFAULT; // restored from a backup of 3.3 or earlier
+                return Releases.OLDEST; // restored from a backup of 3.3 or earlier
             }
             var releases = new RemoteCluster(peers)
                     .versions(stored.membership().members(), memberId).stream()
@@ -133,7 +133,7 @@ public final class StartRelease {
                             .toList();
             return releases.isEmpty()
                     ? inferFromBackend(stored)
-                    : Releases.presentedAt(VersionPolicy.lowest(releases), Releases.DEFAULT);
+                    : Releases.presentedAt(VersionPolicy.lowest(releases), Releases.OLDEST);
         }
     }
 
@@ -141,7 +141,7 @@ public final class StartRelease {
     private Version inferFromBackend(StoredCluster stored) throws IOException {
         return stored.hasTerm()
                 ? VersionPolicy.max(config.initialRelease(), Releases.oldestWith(Feature.RAFT_META_KEYS))
-                : Releases.DEFAULT;
+                : Releases.OLDEST;
     }
 
     /// Returns whether an entry sets the cluster version, conditionally or not.
@@ -198,7 +198,7 @@ public final class StartRelease {
 
     private Version readRecorded() throws IOException {
         if (!disk.exists(file)) {
-            return Releases.DEFAULT;
+            return Releases.OLDEST;
         }
         var content = ByteBuffer.allocate(16);
         try (var in = disk.open(file, OpenMode.READ)) {
@@ -206,7 +206,7 @@ public final class StartRelease {
         }
         var release = Releases.byName(new String(content.array(), 0, content.position(), UTF_8).strip());
         if (release == null) {
-            throw new IOException(file + " does not name a release from " + Releases.DEFAULT.shortText() + " to "
+            throw new IOException(file + " does not name a release from " + Releases.OLDEST.shortText() + " to "
                     + Releases.NEWEST.shortText());
         }
         return release;

@@ -130,7 +130,7 @@ record JoinPlanner(
             return new Fail("the cluster has version " + version.shortText() + ", and the newest supported one is "
                     + Releases.NEWEST.shortText());
         }
-        var release = Releases.presentedAt(version, Releases.DEFAULT);
+        var release = Releases.presentedAt(version, Releases.OLDEST);
         if (clusters.stream()
                 .flatMap(cluster -> cluster.view().members().stream())
                 .anyMatch(this::hasMoved)) {

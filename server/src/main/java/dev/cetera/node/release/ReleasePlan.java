@@ -171,7 +171,7 @@ public final class ReleasePlan {
             return byEtcdProtocol && target.equals(membership.downgradeTarget()) ? null : new Step.SetDowngrade(null);
         }
         // The leader raises older versions by itself, and its entry could arrive after ours.
-        if (current.equals(target) || isBelow(current, Releases.DEFAULT.withoutPatch())) {
+        if (current.equals(target) || isBelow(current, Releases.OLDEST.withoutPatch())) {
             return null;
         }
         if (downgrade) {

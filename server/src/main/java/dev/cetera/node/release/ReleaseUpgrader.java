@@ -130,7 +130,7 @@ public final class ReleaseUpgrader {
     }
 
     private void logUpgradeHintOnce(Version version) {
-        var presented = Releases.presentedAt(version, Releases.DEFAULT);
+        var presented = Releases.presentedAt(version, Releases.OLDEST);
         if (!hintLogged && autoUpgradeRelease == null && keptRelease == null && !presented.equals(Releases.NEWEST)) {
             var newest = Releases.NEWEST.shortText();
             LOG.notice("this member presents release " + presented.shortText() + " and could present " + newest

@@ -23,7 +23,7 @@ public final class NodeEnvironment implements Cloneable {
     private final long seed;
     private final Consumer<Throwable> onFatalError;
 
-    private PresentedRelease release = new PresentedRelease(Releases.DEFAULT);
+    private PresentedRelease release = new PresentedRelease(Releases.OLDEST);
     private WalOptions walOptions = WalOptions.DEFAULTS;
     private LogLimits logLimits = LogLimits.DEFAULTS;
     private NodeLimits nodeLimits = NodeLimits.DEFAULTS;

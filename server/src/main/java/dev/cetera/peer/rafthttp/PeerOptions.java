@@ -44,7 +44,7 @@ public record PeerOptions(
                 TimeUnit.SECONDS.toNanos(4),
                 64 << 20,
                 HeapPlan.CURRENT.bytes(Budget.OUTBOUND_MESSAGES),
-                () -> Releases.DEFAULT);
+                () -> Releases.OLDEST);
     }
 
     /// Sets the release that this member reports in its headers.

@@ -34,7 +34,7 @@ class LeaseExpiryTest {
                     _ -> {},
                     () -> true,
                     () -> false,
-                    () -> Releases.DEFAULT);
+                    () -> Releases.OLDEST);
             var expiry = new LeaseExpiry(
                     machine.lessor(), machine.alarms(), rejectingProposer, time, new Metrics(Metrics.Detail.BASIC));
             expiry.onPromoted(1);

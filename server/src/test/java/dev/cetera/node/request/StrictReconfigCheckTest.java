@@ -85,7 +85,7 @@ final class StrictReconfigCheckTest {
         "-, few"
     })
     void addNeedsStartedQuorumAndAllVotersConnected(String cluster, String expected) {
-        assertThat(checkFor(cluster).checkAdd(NEW_MEMBER, Releases.DEFAULT)).isEqualTo(parseRefusal(expected));
+        assertThat(checkFor(cluster).checkAdd(NEW_MEMBER, Releases.OLDEST)).isEqualTo(parseRefusal(expected));
     }
 
     @ParameterizedTest

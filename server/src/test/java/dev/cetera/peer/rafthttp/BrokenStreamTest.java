@@ -196,7 +196,7 @@ final class BrokenStreamTest {
         var dialer = new Dialer(
                 eventLoops, ClientTls.withoutFiles(), TimeUnit.SECONDS.toNanos(2), _ -> addresses, Runnable::run);
         var time = TimeSource.system();
-        var log = new MergeLogger("rafthttp", time, () -> Releases.DEFAULT);
+        var log = new MergeLogger("rafthttp", time, () -> Releases.OLDEST);
         var peerContext = new PeerContext(
                 member.raftReceiver,
                 PeerOptions.of(List.of(member.url()), TimeUnit.SECONDS.toNanos(1)),

@@ -36,7 +36,7 @@ final class MergeLoggerTest {
         var logger = Logger.getLogger(NAME + "-levels");
         List<Level> levels = new ArrayList<>();
         logger.setFilter(record -> !levels.add(record.getLevel()));
-        for (var release : List.of(Releases.DEFAULT, Releases.NEWEST)) {
+        for (var release : List.of(Releases.OLDEST, Releases.NEWEST)) {
             var log = new MergeLogger(logger.getName(), new Clock(), () -> release);
             log.error("failed to read");
             log.logMerged(LogLevel.ERROR, "failed to find member");
@@ -61,7 +61,7 @@ final class MergeLoggerTest {
             public void close() {}
         });
         var clock = new Clock();
-        var log = new MergeLogger(NAME, clock, () -> Releases.DEFAULT);
+        var log = new MergeLogger(NAME, clock, () -> Releases.OLDEST);
         for (int i = 0; i < 5; i++) {
             log.logMerged("full");
         }

@@ -12,7 +12,7 @@ final class PeerStatusTest {
     @Test
     void failedSnapshotLeavesAPeerInactiveUnlessItAcknowledgesTheIndex() {
         var time = TimeSource.system();
-        var log = new MergeLogger("rafthttp", time, () -> Releases.DEFAULT);
+        var log = new MergeLogger("rafthttp", time, () -> Releases.OLDEST);
         var status = new PeerStatus(2, time, log, () -> {}, () -> true);
         status.activate();
 
@@ -31,7 +31,7 @@ final class PeerStatusTest {
     @ValueSource(booleans = {false, true})
     void failedPipelineRequestLeavesOnlyAPeerWithAllStreamsActive(boolean hasAllStreams) {
         var time = TimeSource.system();
-        var log = new MergeLogger("rafthttp", time, () -> Releases.DEFAULT);
+        var log = new MergeLogger("rafthttp", time, () -> Releases.OLDEST);
         var status = new PeerStatus(2, time, log, () -> {}, () -> hasAllStreams);
         status.activate();
 

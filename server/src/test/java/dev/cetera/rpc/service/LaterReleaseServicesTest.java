@@ -92,7 +92,7 @@ class LaterReleaseServicesTest {
     @Test
     void oldAuthRevisionIsInvalidArgumentSince34() {
         var rawStatus = Refusal.OLD_AUTH_REVISION.status();
-        assertThat(ReleaseErrors.of(rawStatus, Releases.DEFAULT)).isSameAs(rawStatus);
+        assertThat(ReleaseErrors.of(rawStatus, Releases.OLDEST)).isSameAs(rawStatus);
         var codedStatus = ReleaseErrors.of(rawStatus, Releases.ALL.get(1));
         assertThat(codedStatus.getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
         assertThat(codedStatus.getDescription()).isEqualTo("etcdserver: revision of auth store is old");

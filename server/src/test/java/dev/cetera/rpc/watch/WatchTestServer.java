@@ -52,7 +52,7 @@ final class WatchTestServer implements AutoCloseable, WatchContext {
     final WatchLoop loop;
     final AtomicReference<@Nullable Throwable> fatalError = new AtomicReference<>();
     volatile boolean leaderKnown = true;
-    private volatile Version release = Releases.DEFAULT;
+    private volatile Version release = Releases.OLDEST;
     final TestServer server;
     private final ManagedChannel channel;
 

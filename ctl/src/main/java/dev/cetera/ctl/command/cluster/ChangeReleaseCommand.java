@@ -42,8 +42,7 @@ final class ChangeReleaseCommand {
     }
 
     static void run(Session session, boolean downgrade) throws CommandException, IOException, InterruptedException {
-        var expected =
-                "expected " + Releases.DEFAULT.shortText() + " to " + Releases.NEWEST.shortText() + ", or latest";
+        var expected = "expected " + Releases.OLDEST.shortText() + " to " + Releases.NEWEST.shortText() + ", or latest";
         session.require(session.args().size() == 1, "exactly one release is needed: " + expected);
         var target = Releases.byName(session.arg(0));
         if (target == null) {

@@ -81,7 +81,7 @@ final class DoctorCommand {
         var release = Releases.byName(name);
         session.require(
                 release != null || !session.flags().isSet("target"),
-                "unsupported --target " + GoStrconv.quote(name) + ": expected " + Releases.DEFAULT.shortText() + " to "
+                "unsupported --target " + GoStrconv.quote(name) + ": expected " + Releases.OLDEST.shortText() + " to "
                         + Releases.NEWEST.shortText() + ", or latest");
         return release;
     }

@@ -116,7 +116,7 @@ final class HandBack {
     private static void requireCompatibleVersion(EtcdProgram etcd, ClusterHealth health) throws CommandException {
         var version = health.version();
         if (version != null && VersionPolicy.isTooNew(version, etcd.release())) {
-            boolean canDowngrade = !VersionPolicy.isTooNew(Releases.DEFAULT.withoutPatch(), etcd.release());
+            boolean canDowngrade = !VersionPolicy.isTooNew(Releases.OLDEST.withoutPatch(), etcd.release());
             throw Move.refusal("the cluster version " + version.shortText() + " is above etcd's release "
                     + etcd.release() + "; install etcd " + version.shortText() + " at " + etcd.path()
                     + (canDowngrade

@@ -84,7 +84,7 @@ record TakeOver(Move move, Session session, Progress progress) {
                 "Plan: make " + move.unit() + " run Cetera, with the same settings and data.", etcd, files, health);
         if (isLastOfOlderRelease(etcd, files, health)) {
             progress.line("There is no way back: this is the last member of "
-                    + etcd.release().shortText() + ", so the cluster version becomes " + Releases.DEFAULT.shortText()
+                    + etcd.release().shortText() + ", so the cluster version becomes " + Releases.OLDEST.shortText()
                     + ".");
         }
         if (process.variables().containsKey("ETCD_AUTO_UPGRADE_RELEASE")) {
@@ -108,7 +108,7 @@ record TakeOver(Move move, Session session, Progress progress) {
 
     /// Returns whether no other member holds the cluster below Cetera's oldest release.
     private static boolean isLastOfOlderRelease(EtcdProgram etcd, MemberFiles files, ClusterHealth health) {
-        var oldest = Releases.DEFAULT.withoutPatch();
+        var oldest = Releases.OLDEST.withoutPatch();
         return VersionPolicy.isTooNew(oldest, etcd.release())
                 && health.endpoints().stream()
                         .filter(other -> other.memberId() != files.memberId() && !other.isOutside(files.clusterId()))
