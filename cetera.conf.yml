@@ -99,8 +99,8 @@ initial-cluster: default=http://localhost:2380
 initial-cluster-state: new
 # Makes cluster and member IDs differ from those of other clusters.
 initial-cluster-token: etcd-cluster
-# etcd release of a new cluster: 3.3 to 3.7, or latest. Ignored by a member that has data or joins a cluster.
-initial-cluster-release: "3.3"
+# etcd release of a new cluster: 3.3 to 3.7, or latest. If set, also of data or a cluster whose release cannot be determined.
+# initial-cluster-release: latest
 # Release to which the cluster version rises once every member has this setting or runs that etcd: 3.4 to 3.7, latest or off.
 auto-upgrade-release: "off"
 # Maximum number of learners, from cluster version 3.6 on.

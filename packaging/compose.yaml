@@ -21,7 +21,6 @@ x-environment: &environment
   ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
   ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
   ETCD_INITIAL_CLUSTER: s1=http://s1:2380,s2=http://s2:2380,s3=http://s3:2380
-  ETCD_INITIAL_CLUSTER_RELEASE: latest
 
 services:
   s1:

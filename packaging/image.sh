@@ -22,7 +22,6 @@ build_image() {
     --config.cmd /usr/local/bin/etcd --config.workingdir /var/lib/etcd --config.user 0 \
     --config.exposedports 2379/tcp --config.exposedports 2380/tcp \
     --config.env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
-    --config.env ETCD_INITIAL_CLUSTER_RELEASE=latest \
     --config.label org.opencontainers.image.title=Cetera --config.label "org.opencontainers.image.version=$version"
   umoci gc --layout "$layout"
   name_image "$layout" "$reference"

@@ -71,8 +71,11 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.name
+        {{- /* Unlike the member's default, the variable also applies to data whose release cannot be determined. */}}
+        {{- if ne (toString .Values.initialClusterRelease) "latest" }}
         - name: ETCD_INITIAL_CLUSTER_RELEASE
           value: {{ .Values.initialClusterRelease | quote }}
+        {{- end }}
         - name: INITIAL_CLUSTER
           valueFrom:
             configMapKeyRef: {name: {{ include "cetera.name" . }}-members, key: initialCluster}

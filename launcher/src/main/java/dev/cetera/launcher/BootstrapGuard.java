@@ -54,14 +54,14 @@ record BootstrapGuard(String ignoredConfigFile, boolean checksHost, boolean isUn
         if ((ignoredConfigFile.isEmpty() && !checksHost && !isUnderDropIn)
                 || config.clustering().beginning() == Clustering.Beginning.JOIN
                 || !Standalone.isNew(config)) {
-            return new BootstrapPermission.Allowed();
+            return Standalone.checkBootstrap(config);
         }
         return checkConfigFile()
                 .or(() -> checkDropIn(config))
                 .or(() -> checkHost(config))
                 .<BootstrapPermission>map(
                         reason -> new BootstrapPermission.Refused(Product.BOOTSTRAP_REFUSAL + ": " + reason))
-                .orElseGet(BootstrapPermission.Allowed::new);
+                .orElseGet(() -> Standalone.checkBootstrap(config));
     }
 
     /// A unit that ran etcd has data. If it finds none, a disk is missing or was emptied.

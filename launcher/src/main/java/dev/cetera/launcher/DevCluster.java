@@ -49,7 +49,6 @@ final class DevCluster {
             members.add(new DevMember("s" + (i + 1), directory, options.firstPort() + 2 * i, tls));
         }
         flags.add("--autopilot");
-        flags.add("--initial-cluster-release=latest");
         flags.add("--initial-cluster=" + joinMembers(member -> member.name + "=" + member.peerUrl()));
         flags.addAll(options.memberFlags());
     }

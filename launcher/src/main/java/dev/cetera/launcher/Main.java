@@ -26,7 +26,6 @@ import dev.cetera.node.join.BootstrapPermission;
 import dev.cetera.node.spi.CatchUpProgress;
 import dev.cetera.tls.ServerNames;
 import dev.cetera.version.Product;
-import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import java.io.FileDescriptor;
 import java.io.IOException;
@@ -335,8 +334,7 @@ public final class Main {
 
     private void logBanner(Config config, Version release) {
         int processors = Runtime.getRuntime().availableProcessors();
-        boolean isNew = Standalone.isNew(config);
-        boolean isJoining = isNew && config.clustering().beginning() == Clustering.Beginning.JOIN;
+        boolean isJoining = Standalone.isNew(config) && config.clustering().beginning() == Clustering.Beginning.JOIN;
         LOG.info("Cetera " + Product.version() + ", presenting "
                 + (isJoining ? "the etcd release of the cluster that it joins" : "etcd " + release.text()));
         LOG.info("etcd Version: " + release.text());
@@ -348,16 +346,6 @@ public final class Main {
         // The JVM's out-of-memory message does not say how to raise the limit.
         LOG.info("heap of at most " + (HeapPlan.CURRENT.heapBytes() >> 20)
                 + " MiB; CETERA_JAVA_OPTS=-Xmx... sets another");
-        if (isNew
-                && !isJoining
-                && bootstrapPermission instanceof BootstrapPermission.Allowed
-                && release.equals(Releases.OLDEST)
-                && !config.settings().isSet(MemberSetting.INITIAL_CLUSTER_RELEASE)
-                && config.settings().get(MemberSetting.PROXY).equals("off")) {
-            LOG.notice("if this member bootstraps a cluster, that has the default release " + release.shortText()
-                    + "; for another, create it with --initial-cluster-release=latest (" + Releases.NEWEST.shortText()
-                    + "), or run 'ceteractl cluster upgrade latest' later");
-        }
     }
 
     private static void log(Note note) {

@@ -164,6 +164,7 @@ final class BootstrapGuardTest {
     @Test
     void theRefusalReachesStandardErrorAlthoughTheLogIsAFile() throws IOException {
         var flags = new ArrayList<>(List.of(FakeMember.arguments(root.resolve(OWN_DIR))));
+        flags.removeIf(flag -> flag.startsWith("--initial-cluster-release"));
         flags.addAll(List.of("--logger=zap", "--log-outputs=" + root.resolve("etcd.log")));
 
         try (var program = new RunningProgram(flags, DROP_IN)) {

@@ -76,6 +76,7 @@ final class DeploymentsTest {
                 """ + releaseFlags, "");
     }
 
+    /// The archive for installers adds the release.
     @Test
     void startsWithKubesprayVariables() throws IOException {
         var log = serve("", """
@@ -85,6 +86,7 @@ final class DeploymentsTest {
                 ETCD_HEARTBEAT_INTERVAL=250 ETCD_ELECTION_TIMEOUT=5000 ETCD_AUTO_COMPACTION_RETENTION=8
                 ETCD_SNAPSHOT_COUNT=100000 ETCD_QUOTA_BACKEND_BYTES=2147483648 ETCD_MAX_REQUEST_BYTES=1572864
                 ETCD_LOG_LEVEL=info ETCD_MAX_SNAPSHOTS=5 ETCD_MAX_WALS=5 ETCD_ENABLE_V2=true
+                ETCD_INITIAL_CLUSTER_RELEASE=3.5
                 ETCD_CERT_FILE=$PEM ETCD_KEY_FILE=$KEY ETCD_TRUSTED_CA_FILE=$CA ETCD_CLIENT_CERT_AUTH=true
                 ETCD_PEER_CERT_FILE=$PEM ETCD_PEER_KEY_FILE=$KEY ETCD_PEER_TRUSTED_CA_FILE=$CA
                 ETCD_PEER_CLIENT_CERT_AUTH=True ETCD_EXPERIMENTAL_INITIAL_CORRUPT_CHECK=True

@@ -48,7 +48,8 @@ final class FakeMember implements NodeFactory, NodeFactory.RunningMember {
             "--advertise-client-urls=http://127.0.0.1:0",
             "--listen-peer-urls=http://127.0.0.1:0",
             "--initial-advertise-peer-urls=http://127.0.0.1:0",
-            "--listen-metrics-urls=http://127.0.0.1:0"
+            "--listen-metrics-urls=http://127.0.0.1:0",
+            "--initial-cluster-release=3.3"
         };
     }
 

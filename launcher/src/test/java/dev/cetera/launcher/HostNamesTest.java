@@ -78,6 +78,7 @@ final class HostNamesTest {
                 "-cp",
                 System.getProperty("java.class.path"),
                 Main.class.getName(),
+                "--logger=capnslog",
                 "--data-dir=" + dir.resolve("data"),
                 "--listen-client-urls=https://" + HOST + ":" + clientPort,
                 "--advertise-client-urls=https://" + HOST + ":" + clientPort,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.embed.NodeFactory;
 import dev.cetera.node.RemovedException;
+import dev.cetera.version.Releases;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -73,7 +74,7 @@ final class MainTest {
     @Test
     void theVersionGoesToStandardOutput() {
         assertThat(run(new FakeMember(), "--version")).isZero();
-        assertThat(out.toString(StandardCharsets.UTF_8)).startsWith("etcd Version: 3.3.27\n");
+        assertThat(out.toString(StandardCharsets.UTF_8)).startsWith("etcd Version: " + Releases.NEWEST.text() + "\n");
         assertThat(err()).isEmpty();
     }
 

@@ -102,7 +102,8 @@ final class ProgramLogTest {
             program.awaitOutput("Cetera Version: ");
             assertThat(program.output()).contains("\nGit SHA: " + commit + "\n");
         }
-        assertThat(startAndGetLog("--data-dir=" + dir.resolve("text"))).contains("Git SHA: " + commit + "\n");
+        assertThat(startAndGetLog("--data-dir=" + dir.resolve("text"), "--initial-cluster-release=3.3"))
+                .contains("Git SHA: " + commit + "\n");
         var line = findJsonLine(startAndGetLog("--initial-cluster-release=3.7"), "starting an etcd server");
         assertThat(line.get("git-sha").getAsString()).isEqualTo(commit);
     }
@@ -209,7 +210,11 @@ final class ProgramLogTest {
     @Test
     void everyLogOutputGetsLinesAtOrAboveLogLevel() throws IOException {
         var file = Files.writeString(dir.resolve("etcd.log"), "earlier\n");
-        try (var program = start("--log-outputs=stdout," + file, "--log-level=warn", "--unsafe-no-fsync")) {
+        try (var program = start(
+                "--initial-cluster-release=3.3",
+                "--log-outputs=stdout," + file,
+                "--log-level=warn",
+                "--unsafe-no-fsync")) {
             var warning = " W | etcdserver: --unsafe-no-fsync is set";
             program.awaitOutput(warning);
             Await.await(

@@ -29,6 +29,7 @@ final class UnenforcedCaWarningTest {
         var member = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
         var peerUrl = "https://127.0.0.1:" + LoopbackPorts.freePort();
         var flags = new ArrayList<>(List.of(
+                "--initial-cluster-release=3.3",
                 flag,
                 "--data-dir=" + directory.resolve("data"),
                 "--listen-client-urls=https://127.0.0.1:0",

@@ -392,12 +392,12 @@ class V2ProxyTest {
     @Test
     void discoveryFallbackToProxyDependsOnFlagAndRelease() {
         var url = "--discovery=" + peerUrl;
-        var latest = "--initial-cluster-release=latest";
-        assertThat(V2ProxyStep.isFallback(config(url))).isTrue();
-        assertThat(V2ProxyStep.isFallback(config(url, "--discovery-fallback=exit")))
+        var older = "--initial-cluster-release=3.5";
+        assertThat(V2ProxyStep.isFallback(config(url, older))).isTrue();
+        assertThat(V2ProxyStep.isFallback(config(url, older, "--discovery-fallback=exit")))
                 .isFalse();
-        assertThat(V2ProxyStep.isFallback(config(url, latest))).isFalse();
-        assertThat(V2ProxyStep.isFallback(config(url, latest, "--discovery-fallback=proxy")))
+        assertThat(V2ProxyStep.isFallback(config(url))).isFalse();
+        assertThat(V2ProxyStep.isFallback(config(url, "--discovery-fallback=proxy")))
                 .isTrue();
     }
 }

@@ -95,8 +95,8 @@ final class FlagReader {
         } else {
             readFileAndRelease(file, environment);
         }
-        if (defaultsToNewestRelease(environment) && !flags.isSet(MemberSetting.INITIAL_CLUSTER_RELEASE)) {
-            flags.putDefault(MemberSetting.INITIAL_CLUSTER_RELEASE.name(), "latest");
+        if (!flags.isSet(MemberSetting.INITIAL_CLUSTER_RELEASE) && isUnderDropIn(environment)) {
+            flags.putDefault(MemberSetting.INITIAL_CLUSTER_RELEASE.name(), Releases.OLDEST.shortText());
         }
         OldNames.resolve(flags, notes);
         new FlagValidator(flags, notes, fromFile).validate();
@@ -123,13 +123,13 @@ final class FlagReader {
         } catch (ConflictException | FatalConfigException _) {
             // --version must succeed in any environment.
         }
-        var defaultRelease = defaultsToNewestRelease(environment) ? Releases.NEWEST : Releases.OLDEST;
+        var defaultRelease = isUnderDropIn(environment) ? Releases.OLDEST : Releases.NEWEST;
         return Objects.requireNonNullElse(Releases.byName(name), defaultRelease).text();
     }
 
     /// Under the drop-in, the default must be a release that the covered etcd can take back.
-    private static boolean defaultsToNewestRelease(Map<String, String> environment) {
-        return isInvokedAsEtcd(environment) && !"true".equals(environment.get(Product.DROP_IN_VARIABLE));
+    private static boolean isUnderDropIn(Map<String, String> environment) {
+        return "true".equals(environment.get(Product.DROP_IN_VARIABLE));
     }
 
     /// Returns whether a package's launcher was invoked as `etcd`.

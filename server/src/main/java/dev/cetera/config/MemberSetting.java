@@ -124,8 +124,8 @@ public final class MemberSetting {
             .ceteraOnly()
             .choice(
                     "initial-cluster-release",
-                    "3.3",
-                    "etcd release of a new cluster, ignored when the member has data or joins a cluster",
+                    "latest",
+                    "etcd release of a new cluster. If set, also of data or a cluster whose release cannot be determined",
                     "3.3",
                     "3.4",
                     "3.5",

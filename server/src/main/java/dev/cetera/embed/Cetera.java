@@ -43,16 +43,15 @@ public final class Cetera implements AutoCloseable {
         if (!config.settings().get(MemberSetting.PROXY).equals("off")) {
             throw new IOException("--proxy starts a v2 proxy, which cannot be embedded");
         }
+        var permission = V2BootstrapCheck.check(config);
+        // With autopilot, the member may still find a cluster to join.
+        if (permission instanceof BootstrapPermission.Refused(var message)
+                && !config.settings().get(MemberSetting.AUTOPILOT)) {
+            throw new IOException(message);
+        }
         try (var sockets = new ClientSockets(config)) {
             var discovered = DiscoveryStep.run(config, sockets);
-            return start(
-                    discovered,
-                    sockets,
-                    DiskMember::start,
-                    _ -> {},
-                    onFatal,
-                    () -> false,
-                    new BootstrapPermission.Allowed());
+            return start(discovered, sockets, DiskMember::start, _ -> {}, onFatal, () -> false, permission);
         }
     }
 

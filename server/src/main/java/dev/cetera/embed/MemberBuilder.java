@@ -111,7 +111,7 @@ public final class MemberBuilder {
         return flag("initial-cluster-state", "existing");
     }
 
-    /// Sets the release of a new cluster. The default is 3.3. Ignored if the member has data or joins a cluster.
+    /// Sets the release of a new cluster. The default is the latest. Data and an existing cluster keep their own.
     @CanIgnoreReturnValue
     public MemberBuilder release(Release release) {
         return flag("initial-cluster-release", release.text);

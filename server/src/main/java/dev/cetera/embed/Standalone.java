@@ -20,6 +20,11 @@ public final class Standalone {
         return DiskMember.isNew(config);
     }
 
+    /// Returns whether the member's flags allow it to bootstrap a cluster.
+    public static BootstrapPermission checkBootstrap(Config config) {
+        return V2BootstrapCheck.check(config);
+    }
+
     /// Returns the release that a member with this configuration will most likely present.
     public static Version estimateRelease(Config config) {
         return DiskMember.estimateRelease(config);

@@ -21,9 +21,10 @@ public final class RunningMember implements AutoCloseable {
     private final ManagedChannel channel;
 
     /// @param dir   the data directory
-    /// @param flags in addition to the data directory and the URLs
+    /// @param flags in addition to the data directory, the URLs and release 3.3, which has the v2 API
     public RunningMember(Path dir, String... flags) throws Exception {
         var allFlags = new ArrayList<>(List.of(
+                "--initial-cluster-release=3.3",
                 "--data-dir=" + dir,
                 "--listen-client-urls=http://127.0.0.1:0",
                 "--advertise-client-urls=http://127.0.0.1:0",

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// @param environment variables set in addition to the inherited ones
 public record Program(String name, List<String> command, Map<String, String> environment) {
     private static final Pattern VERSION = Pattern.compile("etcd Version: (\\d+\\.\\d+\\.\\d+)");
+    private static final String RELEASE_VARIABLE = "ETCD_INITIAL_CLUSTER_RELEASE";
     private static final Pattern RELEASE = Pattern.compile("etcd-(\\d+\\.\\d+)");
 
     /// Whether the AOT training runs have been done. Guarded by the class monitor.
@@ -85,7 +86,8 @@ public record Program(String name, List<String> command, Map<String, String> env
 
     /// Returns the program under test: `bin/cetera` as built by the running Maven build, or the program
     /// [named][#named] by the system property `cetera.server`. The first call after a build creates the AOT caches,
-    /// which can take a minute.
+    /// which can take a minute. A new cluster has release 3.3, which has the v2 API and fits beside every etcd,
+    /// unless the test selects another or [the default][#withDefaultRelease].
     public static Program asShipped() {
         trainAotOnce();
         return localBuild();
@@ -94,7 +96,14 @@ public record Program(String name, List<String> command, Map<String, String> env
     private static Program localBuild() {
         Program program = named(System.getProperty("cetera.server", "cetera"));
         // A nested build would overwrite the jars that this process is running from.
-        return new Program(program.name(), program.command(), Map.of("CETERA_BUILD", "never"));
+        return new Program(program.name(), program.command(), Map.of("CETERA_BUILD", "never", RELEASE_VARIABLE, "3.3"));
+    }
+
+    /// Returns a copy that names no release, as users start it.
+    public Program withDefaultRelease() {
+        var variables = new HashMap<>(environment);
+        variables.remove(RELEASE_VARIABLE);
+        return new Program(name, command, variables);
     }
 
     private static synchronized void trainAotOnce() {

@@ -300,7 +300,7 @@ public final class Simulation {
                 Clustering.DEFAULTS.withRestart(restart),
                 Retention.ALL,
                 SimLimits.SHRINK_POLICY,
-                Settings.DEFAULTS);
+                Settings.DEFAULTS.with("initial-cluster-release", "3.3"));
     }
 
     /// Finds the prefix of the unacknowledged requests that survived the restart, and fails if none matches.

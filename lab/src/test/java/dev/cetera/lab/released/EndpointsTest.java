@@ -65,6 +65,7 @@ class EndpointsTest {
         }
         var config = Config.ofFlags(
                 "--data-dir=" + directory.resolve("data"),
+                "--initial-cluster-release=3.3",
                 "--enable-pprof",
                 "--listen-peer-urls=http://127.0.0.1:" + peerPort,
                 "--listen-metrics-urls=http://127.0.0.1:" + metricsPort,

@@ -65,7 +65,7 @@ final class ExistingCluster {
                 List.of(),
                 view.members(),
                 VersionPolicy.isDecided(version)
-                        ? Releases.presentedAt(version, config.initialRelease())
+                        ? Releases.presentedAt(version, config.assumedRelease())
                         : provisionalRelease(members, self.id()));
     }
 
@@ -76,7 +76,7 @@ final class ExistingCluster {
                         .flatMap(versions -> Stream.ofNullable(Version.parse(versions.server())))
                         .toList();
         return releases.isEmpty()
-                ? config.initialRelease()
+                ? config.assumedRelease()
                 : Releases.presentedAt(VersionPolicy.lowest(releases), Releases.OLDEST);
     }
 

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 /// | Joining at the provisional version | The lowest release of the other members |
 /// | Restart, or a restored backup | The newest cluster version in the log, the snapshot or the backend |
 /// | Restart at the provisional version, with none recorded | The lowest release of the etcd members that respond |
-/// | The same, if none responds and etcd 3.5 or later wrote the backend | `--initial-cluster-release`, at least 3.5 |
+/// | The same, if none responds and etcd 3.5 or later wrote the backend | 3.5, or a later one that the flag names |
 ///
 /// Immutable.
 public final class StartRelease {
@@ -69,7 +69,7 @@ public final class StartRelease {
                         stored.version(), recorded.equals(Releases.OLDEST) ? inferFromBackend(stored) : recorded);
             }
         } catch (IOException | RuntimeException e) {
-            return config.initialRelease();
+            return config.assumedRelease();
         }
     }
 
@@ -140,7 +140,7 @@ public final class StartRelease {
     /// Infers from the backend alone which release wrote it, while the cluster version is undecided.
     private Version inferFromBackend(StoredCluster stored) throws IOException {
         return stored.hasTerm()
-                ? VersionPolicy.max(config.initialRelease(), Releases.oldestWith(Feature.RAFT_META_KEYS))
+                ? VersionPolicy.max(config.assumedRelease(), Releases.oldestWith(Feature.RAFT_META_KEYS))
                 : Releases.OLDEST;
     }
 

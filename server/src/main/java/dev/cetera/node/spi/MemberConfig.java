@@ -102,6 +102,12 @@ public record MemberConfig(
         return Objects.requireNonNull(Releases.byName(settings.get(MemberSetting.INITIAL_CLUSTER_RELEASE)));
     }
 
+    /// Returns the release to assume for existing data, or an existing cluster, that does not show its own. The
+    /// default of [#initialRelease] would raise it, and so close the way back to its etcd.
+    public Version assumedRelease() {
+        return settings.isSet(MemberSetting.INITIAL_CLUSTER_RELEASE) ? initialRelease() : Releases.OLDEST;
+    }
+
     /// Returns the release to which this member lets the cluster version rise, or null if it does not.
     public @Nullable Version autoUpgradeRelease() {
         return Releases.byName(settings.get(MemberSetting.AUTO_UPGRADE_RELEASE));

@@ -107,7 +107,7 @@ public final class SteppedEngine implements AutoCloseable {
                     Clustering.DEFAULTS,
                     retention,
                     shrinkPolicy,
-                    dev.cetera.config.Settings.DEFAULTS);
+                    dev.cetera.config.Settings.DEFAULTS.with("initial-cluster-release", "3.3"));
         }
     }
 

@@ -25,6 +25,7 @@ class ReleaseCommandsTest {
     void startMember(@TempDir Path directory) throws Exception {
         var config = Config.ofFlags(
                 "--name=only",
+                "--initial-cluster-release=3.3",
                 "--data-dir=" + directory.resolve("data"),
                 "--bcrypt-cost=4",
                 "--listen-peer-urls=http://127.0.0.1:0",

@@ -64,7 +64,7 @@ class ArchiveInteropTest {
         sandbox.awaitHealthy(member, "http://127.0.0.1:2379/health");
         assertThat(asNobody("ceteractl put grüße hello; " + log + "ctl.log ceteractl get grüße"))
                 .isEqualTo("OK\ngrüße\nhello");
-        assertThat(asNobody("curl -s http://127.0.0.1:2379/version")).contains(Releases.OLDEST.text());
+        assertThat(asNobody("curl -s http://127.0.0.1:2379/version")).contains(Releases.NEWEST.text());
         assertThat(Files.readString(Path.of("/proc/" + member.server().pid() + "/maps")))
                 .contains("libnetty_transport_native_epoll");
         member.terminate();

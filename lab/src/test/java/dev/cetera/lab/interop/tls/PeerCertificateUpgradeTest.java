@@ -36,6 +36,7 @@ class PeerCertificateUpgradeTest {
             var clientUrl = "http://127.0.0.1:" + freePort();
             var config = Config.ofFlags(
                     "--name=m" + i,
+                    "--initial-cluster-release=3.3",
                     "--data-dir=" + scope.directory().resolve("data" + i),
                     "--initial-cluster=m0=" + urls.get(0) + ",m1=" + urls.get(1),
                     "--listen-peer-urls=" + urls.get(i),
