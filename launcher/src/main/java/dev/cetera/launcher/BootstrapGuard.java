@@ -22,11 +22,11 @@ import java.util.regex.Pattern;
 /// Detects that a member is about to bootstrap a cluster only because it lacks the settings of an existing one. Clients
 /// would take that empty cluster for theirs. Immutable.
 ///
-/// @param ignoredConfigFile the value of `ETCD_CONFIG_FILE` if that file was not loaded, or empty
+/// @param ignoredDataDir the data directory that the file of `ETCD_CONFIG_FILE` has replaced, or empty
 /// @param checksHost whether to examine the files of the host packages
 /// @param isUnderDropIn whether the member runs in place of etcd, under `use-cetera.conf`
 /// @param root the root of the file system that has these files
-record BootstrapGuard(String ignoredConfigFile, boolean checksHost, boolean isUnderDropIn, Path root) {
+record BootstrapGuard(String ignoredDataDir, boolean checksHost, boolean isUnderDropIn, Path root) {
     /// The variable by which `cetera.service` enables the checks of the host.
     static final String HOST_VARIABLE = "CETERA_CHECK_HOST";
 
@@ -40,9 +40,9 @@ record BootstrapGuard(String ignoredConfigFile, boolean checksHost, boolean isUn
     /// The levels below a writable directory of the service that are searched for data directories.
     private static final int SEARCH_DEPTH = 3;
 
-    static BootstrapGuard of(String ignoredConfigFile, Map<String, String> environment) {
+    static BootstrapGuard of(String ignoredDataDir, Map<String, String> environment) {
         return new BootstrapGuard(
-                ignoredConfigFile,
+                ignoredDataDir,
                 "true".equals(environment.get(HOST_VARIABLE)),
                 "true".equals(environment.get(Product.DROP_IN_VARIABLE)),
                 Path.of("/"));
@@ -51,12 +51,12 @@ record BootstrapGuard(String ignoredConfigFile, boolean checksHost, boolean isUn
     /// Decides whether the member may bootstrap a cluster. One that restarts or has the state `existing` is never
     /// refused.
     BootstrapPermission check(Config config) {
-        if ((ignoredConfigFile.isEmpty() && !checksHost && !isUnderDropIn)
+        if ((ignoredDataDir.isEmpty() && !checksHost && !isUnderDropIn)
                 || config.clustering().beginning() == Clustering.Beginning.JOIN
                 || !Standalone.isNew(config)) {
             return Standalone.checkBootstrap(config);
         }
-        return checkConfigFile()
+        return checkIgnoredDataDir(config)
                 .or(() -> checkDropIn(config))
                 .or(() -> checkHost(config))
                 .<BootstrapPermission>map(
@@ -77,37 +77,18 @@ record BootstrapGuard(String ignoredConfigFile, boolean checksHost, boolean isUn
                 + " remove it afterwards");
     }
 
-    private Optional<String> checkConfigFile() {
-        if (ignoredConfigFile.isEmpty() || Files.notExists(Path.of(ignoredConfigFile))) {
+    /// The variable may be left from another installation, and its file replaces all flags without notice.
+    private Optional<String> checkIgnoredDataDir(Config config) {
+        if (ignoredDataDir.isEmpty()) {
             return Optional.empty();
         }
-        return findConfiguredData()
-                .map(finding -> "ETCD_CONFIG_FILE is ignored under this program name, and " + finding
-                        + "; pass --config-file=" + ignoredConfigFile + ", or unset the variable for a new cluster");
-    }
-
-    /// Describes the member that the ignored file has or may have.
-    private Optional<String> findConfiguredData() {
-        Config configured;
         try {
-            configured = Config.ofFlags("--config-file=" + ignoredConfigFile);
-        } catch (IllegalArgumentException e) {
-            return Optional.of("its file cannot be read (" + e.getMessage() + ")");
-        }
-        var dataDir = Path.of(configured.dataDir());
-        if (!dataDir.isAbsolute()) {
-            return Optional.of("its file has no absolute data-dir that could be checked for a member");
-        }
-        var walDir = configured.walDir();
-        try {
-            if (holdsMember(dataDir)) {
-                return Optional.of("the data-dir of its file, " + dataDir + ", holds a member");
-            }
-            return walDir != null && hasWal(Path.of(walDir))
-                    ? Optional.of("the wal-dir of its file, " + walDir + ", holds a member")
-                    : Optional.empty();
-        } catch (IOException e) {
-            return Optional.of("a directory of its file cannot be read (" + IoErrors.describe(e) + ")");
+            return findMember(Path.of(ignoredDataDir), Path.of(config.dataDir()), Files::isReadable, 0)
+                    .map(dataDir -> dataDir + " holds a member, but the file of ETCD_CONFIG_FILE replaces all flags"
+                            + " and variables, and selects " + config.dataDir() + "; unset ETCD_CONFIG_FILE, or for a"
+                            + " new cluster pass the file as --config-file");
+        } catch (IOException _) {
+            return Optional.empty(); // this user cannot have run a member there
         }
     }
 

@@ -147,10 +147,10 @@ public final class Main {
             }
             case Outcome.Proxy proxy -> ProxyProgram.run(proxy, Logs.install(err, systemd.stderrReader()), systemd);
             case Outcome.Dev dev -> DevCluster.run(dev, out, err);
-            case Outcome.Run(var config, var notes, var ignoredConfigFile) -> {
+            case Outcome.Run(var config, var notes, var ignoredDataDir) -> {
                 Logs.bufferUntilInstalled();
                 bootstrapPermission =
-                        BootstrapGuard.of(ignoredConfigFile, environment).check(config);
+                        BootstrapGuard.of(ignoredDataDir, environment).check(config);
                 try (var sockets = new ClientSockets(config)) {
                     // First of all, because each refused connection lengthens a client's backoff. A start that
                     // will be refused must not take the port from the process that has the data.

@@ -43,9 +43,10 @@ final class BootstrapGuardTest {
         return ((BootstrapPermission.Refused) permission).message();
     }
 
-    private BootstrapPermission checkWithFile(String text, String... flags) throws IOException {
-        var file = write("etcd.yml", text.replace("ROOT", root.toString()));
-        return new BootstrapGuard(file.toString(), false, false, root).check(config(flags));
+    /// Reads the arguments as the program does.
+    private static BootstrapPermission check(Map<String, String> environment, String... flags) {
+        var run = (CommandLine.Outcome.Run) CommandLine.read(List.of(flags), environment);
+        return BootstrapGuard.of(run.ignoredDataDir(), environment).check(run.config());
     }
 
     private BootstrapPermission checkService(String... flags) {
@@ -53,31 +54,64 @@ final class BootstrapGuardTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"data/member/wal/0.wal", "data/member/snap/db", "wal/0.wal"})
-    void aMemberOfTheIgnoredFilePreventsOnlyABootstrap(String memberFile) throws IOException {
-        var text = "data-dir: ROOT/data\nwal-dir: ROOT/wal\n";
-        assertThat(checkWithFile(text)).isEqualTo(ALLOWED);
+    @ValueSource(strings = {"data/member/wal/0.wal", "data/member/snap/db"})
+    void aMemberThatTheFileOfTheVariableHidesPreventsOnlyABootstrap(String memberFile) throws IOException {
+        var settings = "data-dir: " + root.resolve(OWN_DIR) + "\n";
+        var file = write("etcd.yml", settings).toString();
+        var variable = Map.of("ETCD_CONFIG_FILE", file);
+        var data = root.resolve("data").toString();
+        assertThat(check(variable, "--data-dir=" + data)).isEqualTo(ALLOWED);
 
         write(memberFile, "");
 
-        assertThat(refusal(checkWithFile(text)))
-                .contains(REFUSAL, "holds a member", "--config-file=" + root.resolve("etcd.yml"));
-        assertThat(checkWithFile(text, "--initial-cluster-state=existing")).isEqualTo(ALLOWED);
+        assertThat(refusal(check(variable, "--data-dir=" + data)))
+                .contains(REFUSAL, data + " holds a member", "unset ETCD_CONFIG_FILE", "--config-file");
+        assertThat(refusal(check(Map.of("ETCD_CONFIG_FILE", file, "ETCD_DATA_DIR", data))))
+                .contains(REFUSAL);
+        assertThat(check(variable)).isEqualTo(ALLOWED);
+        assertThat(check(variable, "--data-dir=" + data, "--config-file=" + file))
+                .isEqualTo(ALLOWED);
+        write("etcd.yml", "data-dir: " + data);
+        assertThat(check(variable, "--data-dir=" + data)).isEqualTo(ALLOWED);
+        write("etcd.yml", settings + "initial-cluster-state: existing");
+        assertThat(check(variable, "--data-dir=" + data)).isEqualTo(ALLOWED);
+        write("etcd.yml", settings);
         write(OWN_DIR + "/member/wal/0.wal", "");
-        assertThat(checkWithFile(text)).isEqualTo(ALLOWED);
+        assertThat(check(variable, "--data-dir=" + data)).isEqualTo(ALLOWED);
     }
 
     @Test
-    void anIgnoredFileThatCannotBeCheckedPreventsABootstrapUnlessItIsMissing() throws IOException {
-        assertThat(refusal(checkWithFile("name: s1"))).contains(REFUSAL, "no absolute data-dir");
-        assertThat(refusal(checkWithFile("data-dir: data"))).contains(REFUSAL, "no absolute data-dir");
-        assertThat(refusal(checkWithFile("data-dir: ["))).contains(REFUSAL, "its file cannot be read");
-        assertThat(refusal(checkWithFile("data-dir: ROOT/etcd.yml")))
-                .contains(REFUSAL, "directory of its file cannot be read");
-        assertThat(refusal(new BootstrapGuard(root.toString(), false, false, root).check(config())))
-                .contains(REFUSAL, "is a directory");
-        assertThat(new BootstrapGuard(root + "/missing.yml", false, false, root).check(config()))
+    void theFileOfTheVariableAlsoHidesTheDefaultDirectory() throws IOException {
+        var variable = Map.of(
+                "ETCD_CONFIG_FILE",
+                write("etcd.yml", "data-dir: " + root.resolve(OWN_DIR)).toString());
+        write("a.etcd/member/wal/0.wal", "");
+
+        assertThat(refusal(check(variable, "--name=" + root.resolve("a")))).contains("a.etcd holds a member");
+        assertThat(check(variable, "--name=" + root.resolve("b"))).isEqualTo(ALLOWED);
+        assertThat(((CommandLine.Outcome.Run) CommandLine.read(List.of(), variable)).ignoredDataDir())
+                .isEqualTo("default.etcd");
+    }
+
+    @Test
+    void anExplicitV2ApiPreventsOnlyABootstrapWithoutARelease() throws IOException {
+        var data = Map.of("ETCD_DATA_DIR", root.resolve(OWN_DIR).toString());
+        var file = write("etcd.yml", "enable-v2: true\ndata-dir: " + root.resolve(OWN_DIR));
+
+        assertThat(refusal(check(data, "--enable-v2"))).contains("--initial-cluster-release");
+        assertThat(refusal(check(Map.of(), "--config-file=" + file))).contains("--initial-cluster-release");
+        assertThat(refusal(checkService("--enable-v2"))).contains("--initial-cluster-release");
+
+        assertThat(check(data)).isEqualTo(ALLOWED);
+        assertThat(check(data, "--enable-v2=false")).isEqualTo(ALLOWED);
+        assertThat(check(data, "--enable-v2", "--initial-cluster-state=existing"))
                 .isEqualTo(ALLOWED);
+        for (var release : List.of("3.3", "3.5", "latest")) {
+            assertThat(check(data, "--enable-v2", "--initial-cluster-release=" + release))
+                    .isEqualTo(ALLOWED);
+        }
+        write(OWN_DIR + "/member/wal/0.wal", "");
+        assertThat(check(data, "--enable-v2")).isEqualTo(ALLOWED);
     }
 
     @ParameterizedTest
@@ -119,13 +153,11 @@ final class BootstrapGuardTest {
         assertThat(checkService()).isEqualTo(ALLOWED);
     }
 
-    /// Reads the arguments as the program does under the drop-in.
     private BootstrapPermission checkUnderDropIn(Map<String, String> variables, String... flags) {
         var environment = new HashMap<>(DROP_IN);
         environment.put("ETCD_DATA_DIR", root.resolve(OWN_DIR).toString());
         environment.putAll(variables);
-        var run = (CommandLine.Outcome.Run) CommandLine.read(List.of(flags), environment);
-        return BootstrapGuard.of(run.ignoredConfigFile(), environment).check(run.config());
+        return check(environment, flags);
     }
 
     @Test
@@ -177,30 +209,30 @@ final class BootstrapGuardTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void theProgramExitsWithoutAWalUnlessItLoadsTheFile(boolean autopilot) throws IOException {
-        var peerUrl = "http://127.0.0.1:" + LoopbackPorts.freePort();
+    void theProgramExitsWithoutAWalIfTheFileHidesItsMember(boolean autopilot) throws IOException {
         var file = write("etcd.yml", """
                 data-dir: %s
                 listen-client-urls: http://127.0.0.1:0
                 advertise-client-urls: http://127.0.0.1:0
-                listen-peer-urls: %s
-                """.formatted(root.resolve("data"), peerUrl));
+                listen-peer-urls: %2$s
+                initial-advertise-peer-urls: %2$s
+                initial-cluster: default=%2$s
+                heartbeat-interval: 10
+                election-timeout: 100
+                autopilot: %3$s
+                """.formatted(
+                        root.resolve(OWN_DIR), "http://127.0.0.1:" + LoopbackPorts.freePort(), autopilot));
         var environment = Map.of("ETCD_CONFIG_FILE", file.toString());
-        try (var program = new RunningProgram(List.of("--config-file=" + file), environment)) {
+        write("data/member/wal/0.wal", "");
+
+        try (var program = new RunningProgram(List.of("--data-dir=" + root.resolve("data")), environment)) {
+            program.awaitOutput(REFUSAL);
+        }
+        assertThat(root.resolve(OWN_DIR + "/member/wal")).doesNotExist();
+
+        try (var program = new RunningProgram(List.of(), environment)) {
             program.awaitOutput("ready to serve client requests");
         }
-        var flags = new ArrayList<>(List.of(FakeMember.arguments(root.resolve(OWN_DIR))));
-        flags.addAll(List.of(
-                "--autopilot=" + autopilot,
-                "--listen-peer-urls=" + peerUrl,
-                "--initial-advertise-peer-urls=" + peerUrl,
-                "--heartbeat-interval=10",
-                "--election-timeout=100"));
-
-        try (var program = new RunningProgram(flags, environment)) {
-            program.awaitOutput(" C | etcdmain: " + REFUSAL);
-        }
-
-        assertThat(root.resolve(OWN_DIR + "/member/wal")).doesNotExist();
+        assertThat(root.resolve(OWN_DIR + "/member/wal")).isNotEmptyDirectory();
     }
 }

@@ -15,8 +15,8 @@ public final class CommandLine {
         /// Run a member.
         ///
         /// @param notes lines to log once logging is set up
-        /// @param ignoredConfigFile the value of `ETCD_CONFIG_FILE` if no file was loaded, or empty
-        record Run(Config config, List<Note> notes, String ignoredConfigFile) implements Outcome {}
+        /// @param ignoredDataDir the data directory that the file of `ETCD_CONFIG_FILE` has replaced, or empty
+        record Run(Config config, List<Note> notes, String ignoredDataDir) implements Outcome {}
 
         /// Run the gateway or the gRPC proxy.
         ///
@@ -62,7 +62,7 @@ public final class CommandLine {
         var reader = new FlagReader();
         try {
             var config = Config.of(reader.read(args, environment));
-            return new Outcome.Run(config, reader.notes(), reader.ignoredConfigFile());
+            return new Outcome.Run(config, reader.notes(), reader.ignoredDataDir());
         } catch (FlagReader.VersionRequested e) {
             return new Outcome.Print(version(e.release), "");
         } catch (Flags.HelpRequested _) {

@@ -60,7 +60,7 @@ final class FlagReader {
     private Flags flags = new Flags(ServerFlags.all());
     private final List<Note> notes = new ArrayList<>();
     private boolean fromFile;
-    private String ignoredConfigFile = "";
+    private String ignoredDataDir = "";
 
     /// `--version` was among the arguments.
     static final class VersionRequested extends Exception {
@@ -81,18 +81,18 @@ final class FlagReader {
             throw conflict("'" + flags.remainingArgs().getFirst() + "' is not a valid flag");
         }
         var file = flags.get(MemberSetting.CONFIG_FILE);
-        var fileInEnvironment = environment.getOrDefault(
-                flags.spec(MemberSetting.CONFIG_FILE.name()).environmentVariable(), "");
-        if (file.isEmpty() && isInvokedAsEtcd(environment)) {
-            file = fileInEnvironment;
+        if (file.isEmpty()) {
+            file = variable(MemberSetting.CONFIG_FILE, environment);
         }
         if (flags.get(MemberSetting.VERSION)) {
             throw new VersionRequested(versionToPrint(file, environment));
         }
         if (file.isEmpty()) {
-            ignoredConfigFile = fileInEnvironment;
             readEnvironment(environment);
         } else {
+            if (flags.get(MemberSetting.CONFIG_FILE).isEmpty()) {
+                ignoredDataDir = requestedDataDir(environment);
+            }
             readFileAndRelease(file, environment);
         }
         if (!flags.isSet(MemberSetting.INITIAL_CLUSTER_RELEASE) && isUnderDropIn(environment)) {
@@ -104,21 +104,30 @@ final class FlagReader {
         return flags;
     }
 
-    /// Returns the release in the flags or else in its variable; empty if there is none.
-    private String requestedRelease(Map<String, String> environment) {
-        var spec = flags.spec(MemberSetting.INITIAL_CLUSTER_RELEASE.name());
-        return flags.isSet(spec.name())
-                ? flags.text(spec.name())
-                : environment.getOrDefault(spec.environmentVariable(), "");
+    /// Returns the value of a flag or else of its variable; empty if there is none.
+    private String requested(Setting<String> setting, Map<String, String> environment) {
+        return flags.isSet(setting) ? flags.get(setting) : variable(setting, environment);
+    }
+
+    private String requestedDataDir(Map<String, String> environment) {
+        var dataDir = requested(MemberSetting.DATA_DIR, environment);
+        var name = requested(MemberSetting.NAME, environment);
+        return dataDir.isEmpty()
+                ? FlagValidator.defaultDataDir(name.isEmpty() ? flags.get(MemberSetting.NAME) : name)
+                : dataDir;
+    }
+
+    private String variable(Setting<String> setting, Map<String, String> environment) {
+        return environment.getOrDefault(flags.spec(setting.name()).environmentVariable(), "");
     }
 
     /// Returns the release that a new cluster would have.
     private String versionToPrint(String file, Map<String, String> environment) {
-        var name = requestedRelease(environment);
+        var name = requested(MemberSetting.INITIAL_CLUSTER_RELEASE, environment);
         try {
-            if (!file.isEmpty() && isInvokedAsEtcd(environment)) {
+            if (!file.isEmpty()) {
                 readFileAndRelease(file, environment);
-                name = requestedRelease(environment);
+                name = requested(MemberSetting.INITIAL_CLUSTER_RELEASE, environment);
             }
         } catch (ConflictException | FatalConfigException _) {
             // --version must succeed in any environment.
@@ -132,19 +141,15 @@ final class FlagReader {
         return "true".equals(environment.get(Product.DROP_IN_VARIABLE));
     }
 
-    /// Returns whether a package's launcher was invoked as `etcd`.
-    private static boolean isInvokedAsEtcd(Map<String, String> environment) {
-        return "etcd".equals(environment.get(Product.PROGRAM_VARIABLE));
-    }
-
     /// Returns the lines to log. Valid even after [#read] has failed.
     List<Note> notes() {
         return List.copyOf(notes);
     }
 
-    /// Returns the value of `ETCD_CONFIG_FILE` if no file was loaded, or an empty string.
-    String ignoredConfigFile() {
-        return ignoredConfigFile;
+    /// Returns the data directory of the flags or variables that the file of `ETCD_CONFIG_FILE` has replaced, or an
+    /// empty string.
+    String ignoredDataDir() {
+        return ignoredDataDir;
     }
 
     private static String message(Exception e) {
@@ -153,20 +158,13 @@ final class FlagReader {
 
     // Configuration file
 
-    /// Under the name `etcd`, a requested release applies unless the file has one, because installers write the
-    /// file.
+    /// A requested release applies unless the file has one, because installers write the file.
     private void readFileAndRelease(String path, Map<String, String> environment)
             throws ConflictException, FatalConfigException {
         var key = MemberSetting.INITIAL_CLUSTER_RELEASE.name();
-        var requested = requestedRelease(environment);
+        var requested = requested(MemberSetting.INITIAL_CLUSTER_RELEASE, environment);
         readFile(path);
         if (requested.isEmpty() || flags.isSet(key)) {
-            return;
-        }
-        if (!isInvokedAsEtcd(environment)) {
-            addNote(
-                    Level.WARNING,
-                    key + " " + GoStrconv.quote(requested) + " is ignored beside --config-file; set it in " + path);
             return;
         }
         try {
@@ -247,9 +245,6 @@ final class FlagReader {
                         "invalid value " + GoStrconv.quote(value) + " for " + variable + ": " + message(e));
             }
             addNote(Level.INFO, "recognized and used environment variable " + formatVariable(variable, value));
-            if (spec.name().equals(MemberSetting.CONFIG_FILE.name())) {
-                addNote(Level.WARNING, variable + " is ignored, use --config-file to load a configuration file");
-            }
         }
         new TreeMap<>(environment).forEach((variable, value) -> {
             if (usedVariables.contains(variable)) {

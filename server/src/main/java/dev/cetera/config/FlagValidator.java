@@ -47,7 +47,7 @@ final class FlagValidator {
         warnAboutIgnoredFlags();
 
         if (flags.get(MemberSetting.DATA_DIR).isEmpty()) {
-            var dataDir = flags.get(MemberSetting.NAME) + ".etcd";
+            var dataDir = defaultDataDir(flags.get(MemberSetting.NAME));
             var text = "no data-dir provided, using default data-dir ./" + dataDir;
             notes.add(new Note(Level.WARNING, "etcdmain", text, Phase.AFTER_BANNER));
             flags.putDefault(MemberSetting.DATA_DIR.name(), dataDir);
@@ -62,6 +62,10 @@ final class FlagValidator {
                             "auto-compaction-retention is set without auto-compaction-mode: nothing will be"
                                     + " compacted unless the cluster's release is 3.6 or later; add auto-compaction-mode: periodic"));
         }
+    }
+
+    static String defaultDataDir(String name) {
+        return name + ".etcd";
     }
 
     private void checkEtcdRules() throws ConflictException, FatalConfigException {

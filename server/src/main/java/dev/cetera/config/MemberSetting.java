@@ -16,110 +16,94 @@ public final class MemberSetting {
     static final String DEFAULT_CLIENT_URL = "http://localhost:2379";
 
     static final FlagGroup GENERAL = new FlagGroup();
-    static final Setting<String> CONFIG_FILE = GENERAL
-            .text(
-                    "config-file",
-                    "",
-                    "Path to a YAML or JSON configuration file. All other flags and variables are ignored.");
-    static final Setting<Boolean> VERSION = GENERAL
-            .bool("version", "false", "Print the version of the initial cluster release and exit.");
+    static final Setting<String> CONFIG_FILE = GENERAL.text(
+            "config-file",
+            "",
+            "Path to a YAML or JSON configuration file. Other flags and variables are ignored, except for the initial release.");
+    static final Setting<Boolean> VERSION =
+            GENERAL.bool("version", "false", "Print the version of the initial cluster release and exit.");
 
     static final FlagGroup MEMBER = new FlagGroup();
-    static final Setting<String> NAME = MEMBER
-            .text("name", "default", "Human-readable name of this member, unique in its cluster.");
-    static final Setting<String> DATA_DIR =
-            MEMBER.text("data-dir", "", "Path to the data directory.");
-    static final Setting<String> WAL_DIR = MEMBER
-            .text("wal-dir", "", "Path to a dedicated WAL directory, instead of the one in the data directory.");
-    static final Setting<Long> SNAPSHOT_COUNT = MEMBER
-            .unsigned(
-                    "snapshot-count",
-                    "100000",
-                    "Number of applied entries between two snapshots; the default is 10000 from release 3.6.");
-    static final Setting<Long> HEARTBEAT_INTERVAL = MEMBER
-            .unsigned("heartbeat-interval", "100", "Interval between the leader's heartbeats, in milliseconds.");
-    static final Setting<Long> ELECTION_TIMEOUT = MEMBER
-            .unsigned(
-                    "election-timeout", "1000", "Time without a heartbeat before an election starts, in milliseconds.");
-    static final Setting<Boolean> PRE_VOTE = MEMBER
-            .bool(
-                    "pre-vote",
-                    "false",
-                    "Run Raft's pre-vote phase so that a rejoining member does not disrupt the leader; on by default from release 3.5.");
-    static final Setting<Boolean> INITIAL_ELECTION_TICK_ADVANCE = MEMBER
-            .bool(
-                    "initial-election-tick-advance",
-                    "true",
-                    "Fast-forward election ticks at startup to shorten the first election timeout.");
-    static final Setting<List<Url>> LISTEN_PEER_URLS = MEMBER
-            .urls("listen-peer-urls", DEFAULT_PEER_URL, "Comma-separated URLs to listen on for peer traffic.");
-    static final Setting<List<Url>> LISTEN_CLIENT_URLS = MEMBER
-            .urls("listen-client-urls", DEFAULT_CLIENT_URL, "Comma-separated URLs to listen on for client traffic.");
-    public static final Setting<Long> MAX_SNAPSHOTS = MEMBER
-            .unsigned("max-snapshots", "5", "Maximum number of snapshot files to retain; 0 retains all.");
-    static final Setting<Long> MAX_WALS = MEMBER
-            .unsigned("max-wals", "5", "Maximum number of WAL files to retain; 0 retains all.");
+    static final Setting<String> NAME =
+            MEMBER.text("name", "default", "Human-readable name of this member, unique in its cluster.");
+    static final Setting<String> DATA_DIR = MEMBER.text("data-dir", "", "Path to the data directory.");
+    static final Setting<String> WAL_DIR =
+            MEMBER.text("wal-dir", "", "Path to a dedicated WAL directory, instead of the one in the data directory.");
+    static final Setting<Long> SNAPSHOT_COUNT = MEMBER.unsigned(
+            "snapshot-count",
+            "100000",
+            "Number of applied entries between two snapshots; the default is 10000 from release 3.6.");
+    static final Setting<Long> HEARTBEAT_INTERVAL =
+            MEMBER.unsigned("heartbeat-interval", "100", "Interval between the leader's heartbeats, in milliseconds.");
+    static final Setting<Long> ELECTION_TIMEOUT = MEMBER.unsigned(
+            "election-timeout", "1000", "Time without a heartbeat before an election starts, in milliseconds.");
+    static final Setting<Boolean> PRE_VOTE = MEMBER.bool(
+            "pre-vote",
+            "false",
+            "Run Raft's pre-vote phase so that a rejoining member does not disrupt the leader; on by default from release 3.5.");
+    static final Setting<Boolean> INITIAL_ELECTION_TICK_ADVANCE = MEMBER.bool(
+            "initial-election-tick-advance",
+            "true",
+            "Fast-forward election ticks at startup to shorten the first election timeout.");
+    static final Setting<List<Url>> LISTEN_PEER_URLS =
+            MEMBER.urls("listen-peer-urls", DEFAULT_PEER_URL, "Comma-separated URLs to listen on for peer traffic.");
+    static final Setting<List<Url>> LISTEN_CLIENT_URLS = MEMBER.urls(
+            "listen-client-urls", DEFAULT_CLIENT_URL, "Comma-separated URLs to listen on for client traffic.");
+    public static final Setting<Long> MAX_SNAPSHOTS =
+            MEMBER.unsigned("max-snapshots", "5", "Maximum number of snapshot files to retain; 0 retains all.");
+    static final Setting<Long> MAX_WALS =
+            MEMBER.unsigned("max-wals", "5", "Maximum number of WAL files to retain; 0 retains all.");
     public static final Setting<Long> CATCH_UP_WAL_BYTES = MEMBER.ceteraOnly()
             .unsigned(
                     "catch-up-wal-bytes",
                     "0",
                     "Disk space beyond --max-wals for members that catch up; 0 selects the default.");
-    static final Setting<String> CORS = MEMBER
-            .text(
-                    "cors",
-                    "",
-                    "Comma-separated origins allowed by CORS; * allows any, and is the default from release 3.4.");
-    static final Setting<String> HOST_WHITELIST = MEMBER
-            .text(
-                    "host-whitelist",
-                    "*",
-                    "Comma-separated host names accepted in HTTP requests without TLS; * accepts any (from etcd 3.4).");
-    static final Setting<Long> QUOTA_BACKEND_BYTES = MEMBER
-            .signed(
-                    "quota-backend-bytes",
-                    "0",
-                    "Backend size that raises the NOSPACE alarm; 0 means 2 GiB, a negative value means no limit.");
+    static final Setting<String> CORS = MEMBER.text(
+            "cors", "", "Comma-separated origins allowed by CORS; * allows any, and is the default from release 3.4.");
+    static final Setting<String> HOST_WHITELIST = MEMBER.text(
+            "host-whitelist",
+            "*",
+            "Comma-separated host names accepted in HTTP requests without TLS; * accepts any (from etcd 3.4).");
+    static final Setting<Long> QUOTA_BACKEND_BYTES = MEMBER.signed(
+            "quota-backend-bytes",
+            "0",
+            "Backend size that raises the NOSPACE alarm; 0 means 2 GiB, a negative value means no limit.");
     static final Setting<Boolean> ONLINE_DEFRAG = MEMBER.ceteraOnly()
             .bool("online-defrag", "true", "Shrink the backend file gradually while serving, when much of it is free.");
-    static final Setting<Long> MAX_TXN_OPS = MEMBER
-            .unsigned("max-txn-ops", "128", "Maximum number of operations in one branch of a transaction.");
-    static final Setting<Long> MAX_REQUEST_BYTES = MEMBER
-            .unsigned("max-request-bytes", "1572864", "Maximum size of a write request, in bytes.");
-    static final Setting<Duration> GRPC_KEEPALIVE_MIN_TIME = MEMBER
-            .duration("grpc-keepalive-min-time", "5s", "Minimum interval between client pings; 0 means 5 minutes.");
-    static final Setting<Duration> GRPC_KEEPALIVE_INTERVAL = MEMBER
-            .duration("grpc-keepalive-interval", "2h0m0s", "Interval between server pings; 0 disables them.");
-    static final Setting<Duration> GRPC_KEEPALIVE_TIMEOUT = MEMBER
-            .duration(
-                    "grpc-keepalive-timeout",
-                    "20s",
-                    "Time to wait for a ping response before closing the connection; 0 disables pings.");
+    static final Setting<Long> MAX_TXN_OPS =
+            MEMBER.unsigned("max-txn-ops", "128", "Maximum number of operations in one branch of a transaction.");
+    static final Setting<Long> MAX_REQUEST_BYTES =
+            MEMBER.unsigned("max-request-bytes", "1572864", "Maximum size of a write request, in bytes.");
+    static final Setting<Duration> GRPC_KEEPALIVE_MIN_TIME = MEMBER.duration(
+            "grpc-keepalive-min-time", "5s", "Minimum interval between client pings; 0 means 5 minutes.");
+    static final Setting<Duration> GRPC_KEEPALIVE_INTERVAL =
+            MEMBER.duration("grpc-keepalive-interval", "2h0m0s", "Interval between server pings; 0 disables them.");
+    static final Setting<Duration> GRPC_KEEPALIVE_TIMEOUT = MEMBER.duration(
+            "grpc-keepalive-timeout",
+            "20s",
+            "Time to wait for a ping response before closing the connection; 0 disables pings.");
 
     static final FlagGroup CLUSTERING = new FlagGroup();
-    static final Setting<List<Url>> INITIAL_ADVERTISE_PEER_URLS = CLUSTERING
-            .urls(
-                    "initial-advertise-peer-urls",
-                    DEFAULT_PEER_URL,
-                    "Comma-separated peer URLs of this member to advertise to the cluster.");
-    static final Setting<List<Url>> ADVERTISE_CLIENT_URLS = CLUSTERING
-            .urls(
-                    "advertise-client-urls",
-                    DEFAULT_CLIENT_URL,
-                    "Comma-separated client URLs of this member to advertise to clients.");
-    static final Setting<String> INITIAL_CLUSTER = CLUSTERING
-            .text(
-                    "initial-cluster",
-                    DEFAULT_INITIAL_CLUSTER,
-                    "Members of the initial cluster, as comma-separated name=peer-URL pairs.");
-    static final Setting<String> INITIAL_CLUSTER_STATE = CLUSTERING
-            .choice(
-                    "initial-cluster-state",
-                    "new",
-                    "Whether to bootstrap a new cluster or join an existing one",
-                    "new",
-                    "existing");
-    static final Setting<String> INITIAL_CLUSTER_TOKEN = CLUSTERING
-            .text("initial-cluster-token", "etcd-cluster", "Token that makes the cluster ID unique at bootstrap.");
+    static final Setting<List<Url>> INITIAL_ADVERTISE_PEER_URLS = CLUSTERING.urls(
+            "initial-advertise-peer-urls",
+            DEFAULT_PEER_URL,
+            "Comma-separated peer URLs of this member to advertise to the cluster.");
+    static final Setting<List<Url>> ADVERTISE_CLIENT_URLS = CLUSTERING.urls(
+            "advertise-client-urls",
+            DEFAULT_CLIENT_URL,
+            "Comma-separated client URLs of this member to advertise to clients.");
+    static final Setting<String> INITIAL_CLUSTER = CLUSTERING.text(
+            "initial-cluster",
+            DEFAULT_INITIAL_CLUSTER,
+            "Members of the initial cluster, as comma-separated name=peer-URL pairs.");
+    static final Setting<String> INITIAL_CLUSTER_STATE = CLUSTERING.choice(
+            "initial-cluster-state",
+            "new",
+            "Whether to bootstrap a new cluster or join an existing one",
+            "new",
+            "existing");
+    static final Setting<String> INITIAL_CLUSTER_TOKEN = CLUSTERING.text(
+            "initial-cluster-token", "etcd-cluster", "Token that makes the cluster ID unique at bootstrap.");
     public static final Setting<String> INITIAL_CLUSTER_RELEASE = CLUSTERING
             .ceteraOnly()
             .choice(
@@ -160,8 +144,8 @@ public final class MemberSetting {
             CLUSTERING.text("discovery-proxy", "", "HTTP proxy for requests to the discovery service.");
     public static final Setting<String> DISCOVERY_SRV =
             CLUSTERING.text("discovery-srv", "", "DNS domain whose SRV records are used to bootstrap the cluster.");
-    static final Setting<Boolean> STRICT_RECONFIG_CHECK = CLUSTERING
-            .bool("strict-reconfig-check", "true", "Reject membership changes that would cause quorum loss.");
+    static final Setting<Boolean> STRICT_RECONFIG_CHECK =
+            CLUSTERING.bool("strict-reconfig-check", "true", "Reject membership changes that would cause quorum loss.");
     public static final Setting<Boolean> STRICT_JOIN_CHECK = CLUSTERING
             .ceteraOnly()
             .bool(
@@ -195,16 +179,14 @@ public final class MemberSetting {
             "enable-v2",
             "true",
             "Serve the v2 API. The default is false at releases 3.4 and 3.5; from 3.6 on there is no v2 API.");
-    static final Setting<String> AUTO_COMPACTION_RETENTION = CLUSTERING
-            .text(
-                    "auto-compaction-retention",
-                    "0",
-                    "History to keep: hours (24), a duration (90m) or, in revision mode, revisions; 0 keeps all.");
-    static final Setting<String> AUTO_COMPACTION_MODE = CLUSTERING
-            .text(
-                    "auto-compaction-mode",
-                    "periodic",
-                    "Unit of --auto-compaction-retention: 'periodic' for time, 'revision' for revisions.");
+    static final Setting<String> AUTO_COMPACTION_RETENTION = CLUSTERING.text(
+            "auto-compaction-retention",
+            "0",
+            "History to keep: hours (24), a duration (90m) or, in revision mode, revisions; 0 keeps all.");
+    static final Setting<String> AUTO_COMPACTION_MODE = CLUSTERING.text(
+            "auto-compaction-mode",
+            "periodic",
+            "Unit of --auto-compaction-retention: 'periodic' for time, 'revision' for revisions.");
 
     static final FlagGroup NETWORK = new FlagGroup();
     public static final Setting<List<Url>> LISTEN_CLIENT_HTTP_URLS = NETWORK.urls(
@@ -223,11 +205,8 @@ public final class MemberSetting {
             NETWORK.duration("raft-read-timeout", "5s", "Read timeout of peer connections; at least 5s.");
     public static final Setting<Duration> RAFT_WRITE_TIMEOUT =
             NETWORK.duration("raft-write-timeout", "5s", "Write timeout of peer connections; at least 5s.");
-    static final Setting<Duration> WATCH_PROGRESS_NOTIFY_INTERVAL = NETWORK
-            .duration(
-                    "watch-progress-notify-interval",
-                    "10m0s",
-                    "Interval between progress notifications to idle watches.");
+    static final Setting<Duration> WATCH_PROGRESS_NOTIFY_INTERVAL = NETWORK.duration(
+            "watch-progress-notify-interval", "10m0s", "Interval between progress notifications to idle watches.");
 
     static final FlagGroup STORAGE = new FlagGroup();
     public static final Setting<Duration> BACKEND_BATCH_INTERVAL = STORAGE.duration(
@@ -252,8 +231,8 @@ public final class MemberSetting {
             "snapshot-catchup-entries", "5000", "Number of entries retained after a snapshot for slow followers.");
     public static final Setting<Boolean> MEMORY_MLOCK =
             STORAGE.bool("memory-mlock", "false", "Lock the backend file in memory.");
-    static final Setting<Duration> CORRUPT_CHECK_TIME = STORAGE
-            .duration("corrupt-check-time", "0s", "Interval between the leader's corruption checks; 0s disables them.");
+    static final Setting<Duration> CORRUPT_CHECK_TIME = STORAGE.duration(
+            "corrupt-check-time", "0s", "Interval between the leader's corruption checks; 0s disables them.");
     public static final Setting<Duration> COMPACT_HASH_CHECK_TIME = STORAGE.duration(
             "compact-hash-check-time",
             "1m0s",
@@ -337,18 +316,14 @@ public final class MemberSetting {
         SECURITY.include(TlsSide.flags());
     }
 
-    static final Setting<List<String>> PEER_CERT_ALLOWED_CN = SECURITY
-            .list(
-                    "peer-cert-allowed-cn",
-                    "",
-                    "Comma-separated common names, one of which a peer certificate must have.");
-    static final Setting<Boolean> PEER_SKIP_CLIENT_SAN_VERIFICATION = SECURITY
-            .bool(
-                    "peer-skip-client-san-verification",
-                    "false",
-                    "Do not verify a peer's address against the SANs in its certificate.");
-    static final Setting<List<String>> CIPHER_SUITES = SECURITY
-            .list("cipher-suites", "", "Comma-separated TLS cipher suites, by Go's names; empty selects the defaults.");
+    static final Setting<List<String>> PEER_CERT_ALLOWED_CN = SECURITY.list(
+            "peer-cert-allowed-cn", "", "Comma-separated common names, one of which a peer certificate must have.");
+    static final Setting<Boolean> PEER_SKIP_CLIENT_SAN_VERIFICATION = SECURITY.bool(
+            "peer-skip-client-san-verification",
+            "false",
+            "Do not verify a peer's address against the SANs in its certificate.");
+    static final Setting<List<String>> CIPHER_SUITES = SECURITY.list(
+            "cipher-suites", "", "Comma-separated TLS cipher suites, by Go's names; empty selects the defaults.");
     public static final Setting<List<String>> CLIENT_CERT_ALLOWED_CN = SECURITY.ceteraOnly()
             .list(
                     "client-cert-allowed-cn",
@@ -362,15 +337,14 @@ public final class MemberSetting {
             SECURITY.unsigned("self-signed-cert-validity", "1", "Validity of generated certificates, in years.");
 
     static final FlagGroup LOGGING = new FlagGroup();
-    static final Setting<Boolean> DEBUG = LOGGING
-            .bool("debug", "false", "Enable debug logging, and profiling under /debug/pprof/ on the client URLs.");
-    static final Setting<String> LOG_PACKAGE_LEVELS = LOGGING
-            .text("log-package-levels", "", "Log levels per package, for example etcdserver=WARNING,etcdmain=DEBUG.");
-    static final Setting<String> LOG_OUTPUT = LOGGING
-            .text(
-                    "log-output",
-                    "default",
-                    "Log destination: 'stdout', 'stderr' or 'default' (the journal under systemd, otherwise stderr).");
+    static final Setting<Boolean> DEBUG = LOGGING.bool(
+            "debug", "false", "Enable debug logging, and profiling under /debug/pprof/ on the client URLs.");
+    static final Setting<String> LOG_PACKAGE_LEVELS = LOGGING.text(
+            "log-package-levels", "", "Log levels per package, for example etcdserver=WARNING,etcdmain=DEBUG.");
+    static final Setting<String> LOG_OUTPUT = LOGGING.text(
+            "log-output",
+            "default",
+            "Log destination: 'stdout', 'stderr' or 'default' (the journal under systemd, otherwise stderr).");
     public static final Setting<String> LOGGER = LOGGING.text(
             "logger", "", "'zap' for structured logs or 'capnslog' for text; empty selects zap from release 3.5.");
     public static final Setting<String> LOG_FORMAT =
@@ -393,29 +367,26 @@ public final class MemberSetting {
             "warning-unary-request-duration", "300ms", "Time to serve a unary RPC above which a warning is logged.");
 
     static final FlagGroup UNSAFE = new FlagGroup();
-    static final Setting<Boolean> FORCE_NEW_CLUSTER = UNSAFE
-            .bool(
-                    "force-new-cluster",
-                    "false",
-                    "Remove all other members and restart as a cluster of one; ignored if repeated while a quorum responds.");
+    static final Setting<Boolean> FORCE_NEW_CLUSTER = UNSAFE.bool(
+            "force-new-cluster",
+            "false",
+            "Remove all other members and restart as a cluster of one; ignored if repeated while a quorum responds.");
     public static final Setting<Boolean> UNSAFE_NO_FSYNC = UNSAFE.bool(
             "unsafe-no-fsync",
             "false",
             "Never sync files to disk. A power loss or kernel crash loses or corrupts data.");
 
     static final FlagGroup PROFILING = new FlagGroup();
-    static final Setting<Boolean> ENABLE_PPROF = PROFILING
-            .bool("enable-pprof", "false", "Enable profiling under /debug/pprof/ on the client URLs.");
-    static final Setting<String> METRICS = PROFILING
-            .text(
-                    "metrics",
-                    "basic",
-                    "Level of detail of the metrics: 'basic', or 'extensive' for latency histograms of all RPCs.");
-    static final Setting<String> LISTEN_METRICS_URLS = PROFILING
-            .text(
-                    "listen-metrics-urls",
-                    "",
-                    "Comma-separated additional URLs that serve /metrics, /health, /livez and /readyz.");
+    static final Setting<Boolean> ENABLE_PPROF =
+            PROFILING.bool("enable-pprof", "false", "Enable profiling under /debug/pprof/ on the client URLs.");
+    static final Setting<String> METRICS = PROFILING.text(
+            "metrics",
+            "basic",
+            "Level of detail of the metrics: 'basic', or 'extensive' for latency histograms of all RPCs.");
+    static final Setting<String> LISTEN_METRICS_URLS = PROFILING.text(
+            "listen-metrics-urls",
+            "",
+            "Comma-separated additional URLs that serve /metrics, /health, /livez and /readyz.");
 
     static final FlagGroup TRACING = new FlagGroup();
     public static final Setting<Boolean> ENABLE_DISTRIBUTED_TRACING =
@@ -448,10 +419,10 @@ public final class MemberSetting {
             USAGE.signed("audit-log-maxbackup", "10", "Number of rotated audit logs to retain; 0 retains all.");
 
     static final FlagGroup AUTH = new FlagGroup();
-    static final Setting<String> AUTH_TOKEN = AUTH
-            .text("auth-token", "simple", "Token type: simple, or jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256.");
-    static final Setting<Long> AUTH_TOKEN_TTL = AUTH
-            .unsigned("auth-token-ttl", "300", "Time after which an unused simple token expires, in seconds.");
+    static final Setting<String> AUTH_TOKEN = AUTH.text(
+            "auth-token", "simple", "Token type: simple, or jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256.");
+    static final Setting<Long> AUTH_TOKEN_TTL =
+            AUTH.unsigned("auth-token-ttl", "300", "Time after which an unused simple token expires, in seconds.");
     public static final Setting<Long> BCRYPT_COST = AUTH.unsigned(
             "bcrypt-cost", "10", "Cost of new password hashes, from 4 to 31; other values select the default.");
 

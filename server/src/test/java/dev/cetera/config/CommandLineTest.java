@@ -318,7 +318,8 @@ final class CommandLineTest {
         assertThat(read("--version"))
                 .isInstanceOfSatisfying(
                         Outcome.Print.class,
-                        print -> assertThat(print.out()).startsWith("etcd Version: 3.3.27\nGit SHA: "));
+                        print -> assertThat(print.out())
+                                .startsWith("etcd Version: " + Releases.NEWEST.text() + "\nGit SHA: "));
         assertThat(read("-h")).isInstanceOfSatisfying(Outcome.Print.class, print -> {
             assertThat(print.err()).startsWith("usage: ");
             assertThat(print.out()).contains("--listen-client-urls 'http://localhost:2379'");
@@ -338,35 +339,31 @@ final class CommandLineTest {
     @Test
     void versionIsPrintedDespiteInvalidVariables() {
         var environment = Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.9", "ETCD_SNAPSHOT_COUNT", "many");
-        assertThat(version(environment, "--version")).isEqualTo("etcd Version: 3.3.27");
+        assertThat(version(environment, "--version")).isEqualTo("etcd Version: " + Releases.NEWEST.text());
     }
 
-    @Test
-    void invokedAsEtcdDefaultsToTheNewestRelease(@TempDir Path directory) throws IOException {
-        var etcdEnvironment = Map.of("CETERA_PROGRAM", "etcd");
+    @ParameterizedTest
+    @CsvSource({"''", "cetera", "etcd"})
+    void theReleaseAndTheFileAreTheSameUnderEveryName(String name, @TempDir Path directory) throws IOException {
+        var named = Map.of("CETERA_PROGRAM", name);
         var file = Files.writeString(directory.resolve("etcd.yml"), "name: from-file\n")
                 .toString();
-        assertThat(version(etcdEnvironment, "--version")).isEqualTo("etcd Version: " + Releases.NEWEST.text());
-        assertThat(initialRelease(etcdEnvironment)).isEqualTo("latest");
-        assertThat(initialRelease(etcdEnvironment, "--config-file", file)).isEqualTo("latest");
-        assertThat(initialRelease(etcdEnvironment, "--initial-cluster-release=3.5"))
-                .isEqualTo("3.5");
-        assertThat(initialRelease(Map.of("CETERA_PROGRAM", "cetera"))).isEqualTo("3.3");
+        assertThat(version(named, "--version")).isEqualTo("etcd Version: " + Releases.NEWEST.text());
+        assertThat(initialRelease(named)).isEqualTo("latest");
+        assertThat(initialRelease(named, "--config-file", file)).isEqualTo("latest");
+        assertThat(initialRelease(named, "--config-file", file, "--initial-cluster-release=3.4"))
+                .isEqualTo("3.4");
 
-        var withRelease = Map.of("CETERA_PROGRAM", "etcd", "ETCD_INITIAL_CLUSTER_RELEASE", "3.5");
+        var withRelease = Map.of("CETERA_PROGRAM", name, "ETCD_INITIAL_CLUSTER_RELEASE", "3.5");
         assertThat(initialRelease(withRelease, "--config-file", file)).isEqualTo("3.5");
         assertThat(version(withRelease, "--version", "--config-file=missing")).startsWith("etcd Version: 3.5.");
-        var asCetera = (Outcome.Run)
-                CommandLine.read(List.of("--config-file", file), Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.5"));
-        assertThat(asCetera.config().settings().text("initial-cluster-release")).isEqualTo("3.3");
-        assertThat(asCetera.notes()).anyMatch(note -> note.text().contains("is ignored beside --config-file"));
 
         Files.writeString(Path.of(file), "initial-cluster-release: '3.6'\n");
         assertThat(initialRelease(withRelease, "--config-file", file)).isEqualTo("3.6");
         assertThat(version(withRelease, "--version", "--config-file", file)).startsWith("etcd Version: 3.6.");
-        assertThat(initialRelease(Map.of("CETERA_PROGRAM", "etcd", "ETCD_CONFIG_FILE", file)))
-                .isEqualTo("3.6");
-        assertThat(initialRelease(Map.of("ETCD_CONFIG_FILE", file))).isEqualTo("3.3");
+        var withFile = Map.of("CETERA_PROGRAM", name, "ETCD_CONFIG_FILE", file);
+        assertThat(initialRelease(withFile)).isEqualTo("3.6");
+        assertThat(version(withFile, "--version")).startsWith("etcd Version: 3.6.");
     }
 
     private static String initialRelease(Map<String, String> environment, String... args) {
@@ -467,20 +464,5 @@ final class CommandLineTest {
         assertThat(config().profiling()).isEqualTo(Config.Profiling.NONE);
         assertThat(config("--enable-pprof").profiling()).isEqualTo(Config.Profiling.SERVED);
         assertThat(config("--debug").profiling()).isEqualTo(Config.Profiling.SERVED);
-    }
-
-    @Test
-    void configFileEnvironmentVariableIsIgnoredWithAWarning() {
-        var run = (Outcome.Run) CommandLine.read(List.of("--data-dir=d"), Map.of("ETCD_CONFIG_FILE", "nosuch.yml"));
-        assertThat(run.notes())
-                .containsExactly(
-                        new Note(
-                                Level.INFO,
-                                "pkg/flags",
-                                "recognized and used environment variable ETCD_CONFIG_FILE=nosuch.yml"),
-                        new Note(
-                                Level.WARNING,
-                                "pkg/flags",
-                                "ETCD_CONFIG_FILE is ignored, use --config-file to load a configuration file"));
     }
 }

@@ -150,16 +150,16 @@ class DebianInteropTest {
     }
 
     @Test
-    void serviceDoesNotBootstrapBesideTheDataOfAnIgnoredConfigFile() throws Exception {
+    void serviceDoesNotBootstrapFromAConfigFileThatHidesItsData() throws Exception {
         var sandbox = newSandboxWithPackage();
         sandbox.run("""
-                echo 'data-dir: /var/lib/etcd/configured' >/etc/etcd.yml
-                echo ETCD_CONFIG_FILE=/etc/etcd.yml | tee -a /etc/default/etcd /etc/default/cetera
-                systemctl start etcd
-                systemctl stop etcd
+                systemctl start cetera
+                systemctl stop cetera
+                echo 'data-dir: /var/lib/cetera/configured' >/etc/etcd.yml
+                echo ETCD_CONFIG_FILE=/etc/etcd.yml >>/etc/default/cetera
                 """);
 
-        assertThat(new Service(sandbox, "cetera").failToStart()).contains(REFUSAL, "--config-file=/etc/etcd.yml");
+        assertThat(new Service(sandbox, "cetera").failToStart()).contains(REFUSAL, "unset ETCD_CONFIG_FILE");
     }
 
     @Test
