@@ -16,9 +16,11 @@ import dev.cetera.ctl.v2.V2Ctl;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Product;
+import dev.cetera.version.Releases;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.util.List;
+import java.util.Objects;
 
 /// A single invocation of the CLI: parses the command line, runs the command and reports errors.
 public final class Ctl {
@@ -50,7 +52,9 @@ public final class Ctl {
             return ExitCode.ERROR.code();
         }
         if (arguments.equals(List.of("--version"))) {
-            Program.versionLines(program.root(), program.release()).forEach(terminal.out()::println);
+            var release = Releases.byName(terminal.environment().getOrDefault("CETERACTL_OUTPUT_RELEASE", ""));
+            Program.versionLines(program.root(), Objects.requireNonNullElse(release, Releases.NEWEST))
+                    .forEach(terminal.out()::println);
             terminal.out().println(Product.versionLine());
             return ExitCode.SUCCESS.code();
         }
@@ -166,7 +170,7 @@ public final class Ctl {
     }
 
     private void printHelp(Command<Session> command, Help.Trigger trigger) {
-        var release = program.release();
+        var release = Releases.NEWEST;
         terminal.out().print(Help.page(command, release.text(), release.shortText(), trigger));
     }
 

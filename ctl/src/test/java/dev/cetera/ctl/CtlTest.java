@@ -14,12 +14,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// Parsing, help and error reporting, which need no cluster.
 class CtlTest {
     @Test
-    void versionDefaultsToEtcdctl33() {
-        assertThat(runCtl("version"))
-                .isEqualTo(new CommandResult(0, "etcdctl version: 3.3.27\nAPI version: 3.3\n", ""));
-    }
-
-    @Test
     void unknownCommandSuggestsSimilarOnes() {
         var commandResult = runCtl("l");
         assertThat(commandResult.code()).isEqualTo(1);
@@ -55,14 +49,15 @@ class CtlTest {
 
     @Test
     void badArgumentsExitWith128AndBadFlagValuesWith4() {
-        assertFails(128, "range command needs arguments.", "get");
+        assertFails(128, "range command needs arguments.", "get", "--output-release=3.3");
+        assertFails(128, "get command needs one argument as key and an optional argument as range_end", "get");
         assertFails(4, "unsupported output format", "get", "a", "-w", "bogus");
         assertFails(4, "bad sort order up", "get", "a", "--order=up");
         assertFails(4, "unknown load option zz", "check", "perf", "--load=zz");
-        assertFails(128, "make-mirror takes one destination argument.", "make-mirror");
+        assertFails(128, "make-mirror takes one destination argument", "make-mirror");
         assertFails(
                 128,
-                "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one.",
+                "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one",
                 "make-mirror",
                 "a",
                 "--dest-prefix=b",

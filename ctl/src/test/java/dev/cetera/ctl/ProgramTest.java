@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.disk.Disk;
 import dev.cetera.schema.Backend;
+import dev.cetera.version.Product;
 import dev.cetera.version.Releases;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,18 +23,21 @@ class ProgramTest {
             " version: " + Releases.NEWEST.text() + "\nAPI version: " + Releases.NEWEST.shortText() + "\n";
 
     @Test
-    void etcdctlAndEtcdutlReportTheNewestRelease() {
-        assertThat(runCtl(ETCDCTL, "version").out()).isEqualTo("etcdctl" + NEWEST_VERSION_LINES);
-        assertThat(runCtl(ETCDUTL, "version").out()).isEqualTo("etcdutl" + NEWEST_VERSION_LINES);
-        assertThat(runCtl(ETCDUTL, "--version").out())
-                .startsWith("etcdutl" + NEWEST_VERSION_LINES + "Cetera Version: ");
-        assertThat(runCtl("--version").out()).startsWith("etcdctl version: 3.3.27\nAPI version: 3.3\nCetera Version: ");
+    void everyNameReportsTheNewestReleaseAndCetera() {
+        var lines = NEWEST_VERSION_LINES + Product.versionLine() + "\n";
+        for (var argument : List.of("version", "--version")) {
+            assertThat(runCtl(argument).out()).isEqualTo("etcdctl" + lines);
+            assertThat(runCtl(ETCDCTL, argument).out()).isEqualTo("etcdctl" + lines);
+            assertThat(runCtl(ETCDUTL, argument).out()).isEqualTo("etcdutl" + lines);
+        }
     }
 
     @Test
-    void etcdctlStillTakesAnOutputRelease() {
-        var environment = Map.of("CETERA_PROGRAM", "etcdctl", "CETERACTL_OUTPUT_RELEASE", "3.5");
-        assertThat(runCtl(environment, "version").out()).startsWith("etcdctl version: 3.5.");
+    void aSelectedReleaseHasOnlyItsOwnVersionLines() {
+        var environment = Map.of("CETERA_PROGRAM", "etcdctl", "CETERACTL_OUTPUT_RELEASE", "3.3");
+        assertThat(runCtl(environment, "version").out()).isEqualTo("etcdctl version: 3.3.27\nAPI version: 3.3\n");
+        assertThat(runCtl(environment, "--version").out()).startsWith("etcdctl version: 3.3.27\n");
+        assertThat(runCtl("version", "--output-release=latest").out()).isEqualTo("etcdctl" + NEWEST_VERSION_LINES);
     }
 
     @Test
@@ -73,7 +78,7 @@ class ProgramTest {
         assertThat(runCtl(environment, "--timeout=1s", "defrag", "--data-dir=" + directory))
                 .isEqualTo(new CommandResult(0, "", ""));
         assertThat(runCtl(environment, "snapshot", "status", database.toString()))
-                .isEqualTo(runCtl("--output-release=latest", "snapshot", "status", database.toString()))
+                .isEqualTo(runCtl("snapshot", "status", database.toString()))
                 .returns(0, CommandResult::code);
     }
 }

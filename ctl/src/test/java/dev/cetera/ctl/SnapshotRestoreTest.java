@@ -56,7 +56,8 @@ class SnapshotRestoreTest extends DataDirFixture {
         }
         var secondRestore = CommandResult.runCtl("snapshot", "restore", file, "--data-dir", path("new"));
         assertThat(secondRestore)
-                .isEqualTo(new CommandResult(3, "", "Error: data-dir \"" + path("new") + "\" exists\n"));
+                .isEqualTo(new CommandResult(
+                        3, "", "Error: data-dir \"" + path("new") + "\" not empty or could not be read\n"));
     }
 
     @Test
@@ -198,7 +199,7 @@ class SnapshotRestoreTest extends DataDirFixture {
         try (var golden = SnapshotRestoreTest.class.getResourceAsStream("/golden/snapshot/" + name + ".snapshot.db")) {
             Files.copy(Objects.requireNonNull(golden, name), file);
         }
-        assertThat(CommandResult.runCtl("snapshot", "status", file.toString(), "-w", "json"))
+        assertThat(CommandResult.runCtl("snapshot", "status", file.toString(), "-w", "json", "--output-release=3.3"))
                 .isEqualTo(new CommandResult(0, status + "\n", ""));
     }
 }

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.api.etcdserverpb.AlarmResponse;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.AuthenticateResponse;
 import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RangeResponse;
 import io.grpc.Server;
@@ -49,6 +52,12 @@ class TimeoutTest {
                 @Override
                 public void range(RangeRequest request, StreamObserver<RangeResponse> out) {
                     respond(out, RangeResponse.getDefaultInstance());
+                }
+            })
+            .addService(new MaintenanceGrpc.MaintenanceImplBase() {
+                @Override
+                public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> out) {
+                    respond(out, AlarmResponse.getDefaultInstance());
                 }
             })
             .build()

@@ -8,7 +8,6 @@ import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.GlobalFlags;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.version.Product;
-import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,19 +16,17 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The program that is being invoked: `ceteractl`, or the newest release of `etcdctl` or `etcdutl` when a package's
-/// launcher was called by that name. All three share their actions. Immutable.
-///
-/// @param release the release whose output is the default
-public record Program(Command<Session> root, Version release) {
+/// The program that is being invoked: `ceteractl`, or `etcdctl` or `etcdutl` when a package's launcher was called by
+/// that name. All three share their actions. Immutable.
+public record Program(Command<Session> root) {
     private static final String ETCDCTL = Session.ETCDCTL;
     private static final String ETCDUTL = "etcdutl";
 
     public static Program of(Map<String, String> environment) {
         return switch (environment.getOrDefault(Product.PROGRAM_VARIABLE, "")) {
-            case ETCDCTL -> new Program(etcdctl(), Releases.NEWEST);
-            case ETCDUTL -> new Program(etcdutl(), Releases.NEWEST);
-            default -> new Program(Commands.ROOT, Releases.OLDEST);
+            case ETCDCTL -> new Program(etcdctl());
+            case ETCDUTL -> new Program(etcdutl());
+            default -> new Program(Commands.ROOT);
         };
     }
 
@@ -45,7 +42,7 @@ public record Program(Command<Session> root, Version release) {
 
     private static Command<Session> etcdctl() {
         var commands = Commands.ROOT.children().stream().map(Command::copy).toList();
-        return Command.group(ETCDCTL, Commands.ROOT.summary(), GlobalFlags.withNewestOutput(), commands);
+        return Command.group(ETCDCTL, Commands.ROOT.summary(), GlobalFlags.ALL, commands);
     }
 
     /// Returns the `etcdutl` command tree, which has only offline commands. The required flags keep `defrag` from
@@ -70,7 +67,7 @@ public record Program(Command<Session> root, Version release) {
                 command("version"),
                 command("completion"),
                 command("help"));
-        var flags = new ArrayList<>(GlobalFlags.withNewestOutput());
+        var flags = new ArrayList<>(GlobalFlags.ALL);
         flags.add(Flag.duration("timeout", "10s", "time to wait for the lock on the backend file; 0 for no limit"));
         return Command.group(ETCDUTL, "A tool for the data files of Cetera and etcd.", flags, commands)
                 .withOnlyFlags("write-out", "timeout");

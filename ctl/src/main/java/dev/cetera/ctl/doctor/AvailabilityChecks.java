@@ -32,7 +32,7 @@ final class AvailabilityChecks {
                         Check.MEMBER_ISOLATED,
                         member.name(),
                         "has no leader, although other members have one",
-                        "ceteractl member list  # check that its peer URLs are reachable, and read its log");
+                        "ceteractl member list --consistency=s  # check that its peer URLs are reachable, and read its log");
             } else if (member.appliedIndex() > 0 && lag > MAX_LAG_ENTRIES) {
                 findings.add(
                         Severity.WARNING,
@@ -58,7 +58,7 @@ final class AvailabilityChecks {
                     Check.LINK_CUT,
                     member.name(),
                     "has no link to member " + peer + ", which other members reach",
-                    "ceteractl member list  # check routes and firewalls between the two peer URLs");
+                    "ceteractl member list --consistency=s  # check routes and firewalls between the two peer URLs");
         }
         if (member.metrics().value("cetera_failover_slow_disk").orElse(0) > 0) {
             findings.add(

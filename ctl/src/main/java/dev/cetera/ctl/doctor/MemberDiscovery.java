@@ -82,7 +82,7 @@ record MemberDiscovery(ClusterClient client, Findings findings) {
                         Check.ENDPOINT_UNREACHABLE,
                         Findings.CLUSTER,
                         probe.failure(),
-                        "# Correct the endpoints of the clients that use it. The members' URLs are shown by:\nceteractl member list");
+                        "# Correct the endpoints of the clients that use it. The members' URLs are shown by:\nceteractl member list --consistency=s");
             }
         }
     }

@@ -29,7 +29,7 @@ public final class Output {
     }
 
     public Output(PrintStream stream, Encoding encoding, KeyValueMode mode) {
-        this(stream, encoding, mode, Releases.OLDEST);
+        this(stream, encoding, mode, Releases.NEWEST);
     }
 
     /// Creates an output.

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The flags that every command accepts.
 public final class GlobalFlags {
-    private static final String OUTPUT_RELEASE = "output-release";
+    public static final String OUTPUT_RELEASE = "output-release";
     private static final String CLUSTER_CA = "cluster-ca";
 
     public static final List<Flag> ALL = List.of(
@@ -53,8 +53,8 @@ public final class GlobalFlags {
             Flag.number("max-recv-bytes", 0, "size limit for a response; 0 for no limit"),
             Flag.text(
                     OUTPUT_RELEASE,
-                    "",
-                    "print the columns and texts of this etcdctl release: 3.3 (the default) to 3.7, or latest"),
+                    "latest",
+                    "print the columns and texts of this etcdctl release: 3.3 to 3.7, or latest"),
             Flag.text("discovery-srv-name", "", "suffix of the service name in SRV discovery"),
             Flag.text("discovery-srv", "", "discover the endpoints from this domain's SRV records")
                     .withShorthand("d"));
@@ -62,14 +62,6 @@ public final class GlobalFlags {
     private static final String PREFIX = "ETCDCTL_";
 
     private GlobalFlags() {}
-
-    /// Returns [#ALL] with the newest release's output as the default.
-    public static List<Flag> withNewestOutput() {
-        var newest = Flag.text(OUTPUT_RELEASE, "latest", "print the columns and texts of this etcdctl release");
-        return ALL.stream()
-                .map(flag -> flag.name().equals(OUTPUT_RELEASE) ? newest : flag)
-                .toList();
-    }
 
     /// Applies environment variables to the flags that the command line does not set.
     public static void fromEnvironment(Flags flags, Map<String, String> environment, Warnings warnings) {
@@ -119,7 +111,7 @@ public final class GlobalFlags {
     /// Returns the etcdctl release whose output is selected.
     static Version outputRelease(Flags flags) throws CommandException {
         var name = flags.text(OUTPUT_RELEASE);
-        var release = name.isEmpty() ? Releases.OLDEST : Releases.byName(name);
+        var release = name.isEmpty() ? Releases.NEWEST : Releases.byName(name);
         if (release == null) {
             throw new CommandException(
                     ExitCode.BAD_FEATURE,

@@ -56,7 +56,7 @@ public final class Session implements AutoCloseable {
     private final List<Target> targets = new ArrayList<>();
     private @Nullable Rpc rpc;
     private @Nullable Target target;
-    private Version outputRelease = Releases.OLDEST;
+    private Version outputRelease = Releases.NEWEST;
 
     /// Creates a session for a parsed command line.
     ///

@@ -2,6 +2,7 @@ package dev.cetera.lab.interop;
 
 import dev.cetera.ctl.Ctl;
 import dev.cetera.ctl.session.Terminal;
+import dev.cetera.version.Product;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -73,7 +75,13 @@ public final class CommandLines {
                 environment, line, new ByteArrayInputStream(line.input().getBytes(StandardCharsets.UTF_8)));
     }
 
-    public Result ceteractl(Map<String, String> environment, Line line, InputStream in) {
+    /// Under its own name, and unless the line selects a release, ceteractl prints like the etcdctl 3.3 that most
+    /// tests compare it with.
+    public Result ceteractl(Map<String, String> variables, Line line, InputStream in) {
+        var environment = new HashMap<>(variables);
+        if (!line.args().contains("--output-release") && !variables.containsKey(Product.PROGRAM_VARIABLE)) {
+            environment.putIfAbsent("CETERACTL_OUTPUT_RELEASE", "3.3");
+        }
         var out = new ByteArrayOutputStream();
         var err = new ByteArrayOutputStream();
         var terminal = new Terminal(

@@ -372,8 +372,8 @@ class DataFilesTest {
             var endpoint = "127.0.0.1:" + member.clientAddresses().getFirst().getPort();
             for (var line : released) {
                 if (line.startsWith("$ ")) {
-                    var command = "--user=root:root-password --command-timeout=30s --endpoints=" + endpoint
-                            + line.substring(1);
+                    var command = "--output-release=3.3 --user=root:root-password --command-timeout=30s --endpoints="
+                            + endpoint + line.substring(1);
                     var output = ceteractl(Stream.of(command.split(" ", -1))
                             .map(argument -> argument.replace("BACKUP", backup.toString()))
                             .toArray(String[]::new));

@@ -41,8 +41,7 @@ public final class EndpointCommands {
                                     EndpointCommands::status)
                             .withDescription("""
                                     The simple output format is one line per endpoint, with comma-separated fields:
-                                    endpoint, ID, version, database size, whether it is the leader, Raft term, Raft index.
-                                    --output-release adds the columns of later releases.
+                                    the columns of "-w table", in their order. --output-release selects those of an earlier release.
 
                                     """),
                     Command.of(

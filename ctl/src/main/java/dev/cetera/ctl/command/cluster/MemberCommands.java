@@ -60,7 +60,7 @@ public final class MemberCommands {
                                     Flag.text(
                                             "consistency",
                                             "",
-                                            "l (linearizable) or s (serializable); s by default, and l from --output-release=3.5 on"))
+                                            "l (linearizable) or s (serializable); l by default, and s up to --output-release=3.4"))
                             .withDescription("""
                                     The simple output format is one line per member, with comma-separated fields:
                                     ID, status, name, peer URLs, client URLs.

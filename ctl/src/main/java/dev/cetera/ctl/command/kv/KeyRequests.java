@@ -42,7 +42,7 @@ final class KeyRequests {
     };
     static final Flag[] DELETE = {
         Flag.bool("prefix", false, "delete all keys that start with <key>"),
-        Flag.bool("range", false, "delete a range without the warning and delay of --output-release=3.6"),
+        Flag.bool("range", false, "delete a range without a warning and a delay of 2 s"),
         Flag.bool("prev-kv", false, "also print the deleted keys and values"),
         Flag.bool("from-key", false, "delete all keys from <key> on, in byte order")
     };

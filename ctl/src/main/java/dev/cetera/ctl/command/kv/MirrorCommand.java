@@ -44,7 +44,7 @@ public final class MirrorCommand {
             Flag.number(
                     "max-txn-ops",
                     0,
-                    "split a revision into transactions of this size; 0 for no limit, or 128 from --output-release=3.6 on"),
+                    "split a revision into transactions of this size; 0 for no limit. The default is 128, and 0 up to --output-release=3.5"),
             Flag.text("dest-user", "", "authenticate at the destination as name[:password]"),
             Flag.text("dest-password", "", "password for --dest-user, which is then only the name"),
             Flag.text("dest-cert", "", "client certificate file for the destination"),

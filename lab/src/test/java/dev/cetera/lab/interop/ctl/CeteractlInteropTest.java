@@ -310,6 +310,7 @@ class CeteractlInteropTest {
         var script = Path.of(Program.cetera().command().getFirst()).resolveSibling("ceteractl");
         var variables = new HashMap<>(environment);
         variables.put("CETERA_BUILD", "never");
+        variables.put("CETERACTL_OUTPUT_RELEASE", "3.3");
         return cli.runProcess(List.of("bash", "-c", shellCommand, script.toString()), variables, line);
     }
 

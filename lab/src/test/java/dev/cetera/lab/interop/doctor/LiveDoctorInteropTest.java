@@ -192,7 +192,7 @@ class LiveDoctorInteropTest {
         applyRemedy(ctl, report.findingsOf("member-not-started").getFirst());
         assertThat(ctl.doctor("--target 3.5").faults()).isEmpty();
 
-        assertThat(ctl.run("member list").err())
+        assertThat(ctl.run("member list --output-release=3.3").err())
                 .matches("Learners, which do not vote: \\p{XDigit}+ \\(\"learner\"\\)\n");
         assertThat(ctl.run("member promote other").err())
                 .contains("no member has the name or ID \"other\"", "(\"m1\")");
