@@ -28,7 +28,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with:
-          # The release tier compiles an earlier client.
+          # The release tier builds the last released commit.
           fetch-depth: 0
       # A JDK is released every March and September, and builds of it exist a month later. JDK 25 is of September 2025.
       - id: newest

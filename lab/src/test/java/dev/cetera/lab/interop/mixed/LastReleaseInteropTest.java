@@ -1,0 +1,104 @@
+package dev.cetera.lab.interop.mixed;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Directories;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.interop.Ceteractl;
+import dev.cetera.lab.interop.Namespaces;
+import dev.cetera.testkit.TestScope;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// A cluster of the last released commit upgrades one member at a time, under constant writes and with autopilot. That
+/// commit is built from the repository's history, unless the property `cetera.released` names its `bin/cetera`.
+@Tag("release")
+class LastReleaseInteropTest {
+    private static final Program CETERA = MixedCluster.CETERA.withDefaultRelease();
+    private static final String COMMIT = "1d39273d";
+
+    @RegisterExtension
+    static final TestScope BUILD_SCOPE = new TestScope();
+
+    private static Program released;
+
+    @RegisterExtension
+    final TestScope scope = new TestScope();
+
+    @BeforeAll
+    static void build() throws IOException, InterruptedException {
+        var checkout = BUILD_SCOPE.directory();
+        var given = System.getProperty("cetera.released");
+        // The option omits the AOT training.
+        released = new Program(
+                COMMIT,
+                List.of(Objects.requireNonNullElse(given, checkout + "/bin/cetera")),
+                Map.of("CETERA_JAVA_OPTS", "-Xshare:auto -XX:TieredStopAtLevel=1"));
+        if (given == null) {
+            var script = "git -C \"$0\" archive $1 | tar --extract; bin/cetera --version";
+            var build =
+                    new ProcessBuilder("sh", "-ec", script, Program.repository().toString(), COMMIT);
+            build.environment().remove("CETERA_BUILD");
+            build.environment().putAll(released.environment());
+            var _ = Namespaces.run(build.directory(checkout.toFile()).redirectErrorStream(true));
+        }
+    }
+
+    /// The upgraded members have no flag for the release.
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({"3.3, --autopilot", "3.7, --initial-cluster-release=latest"})
+    void membersUpgradeAndReplaceEachOtherAcrossTheBuilds(String release, String flag) throws Exception {
+        var old = released.withFlags(flag);
+        var cluster = Cluster.of(Files.createDirectory(scope.directory().resolve("cluster")), 3, "--autopilot");
+        var mixed = MixedCluster.start(scope, cluster, release, Collections.nCopies(3, old));
+
+        mixed.replace(cluster.member(0), CETERA);
+        mixed.makeLeader(cluster.member(0));
+        loseData(mixed, cluster.member(1), old);
+        mixed.replace(cluster.member(1), CETERA);
+        awaitHealthyVoters(cluster);
+        mixed.makeLeader(cluster.member(2));
+        loseData(mixed, cluster.member(1), CETERA);
+        mixed.replace(cluster.member(2), CETERA);
+
+        awaitHealthyVoters(cluster);
+        mixed.awaitLeaseExpiry();
+        mixed.verify();
+    }
+
+    /// Empties a member, and waits until a leader of the other build has admitted it under a new ID.
+    private static void loseData(MixedCluster mixed, Member member, Program program) throws Exception {
+        var cluster = mixed.cluster();
+        long formerId = cluster.idOf(member, member);
+        member.kill();
+        Directories.delete(member.dataDir());
+
+        member.start(program);
+
+        awaitHealthyVoters(cluster);
+        assertThat(cluster.idOf(member, member)).isNotEqualTo(formerId);
+    }
+
+    /// The tolerance needs the health reports of both builds.
+    private static void awaitHealthyVoters(Cluster cluster) {
+        for (var member : cluster.members()) {
+            cluster.eventually(
+                    member.name() + " tolerates a failure",
+                    () -> Ceteractl.forMember(member)
+                            .run("cluster status -w json")
+                            .out()
+                            .contains("\"failureTolerance\":1"));
+        }
+    }
+}
