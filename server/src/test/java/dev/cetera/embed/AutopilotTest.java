@@ -9,6 +9,8 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.ceterapb.ClusterStatusGrpc;
 import dev.cetera.api.ceterapb.ClusterStatusRequest;
 import dev.cetera.api.ceterapb.ClusterStatusResponse;
+import dev.cetera.api.ceterapb.JoinRequest;
+import dev.cetera.api.ceterapb.JoinResponse;
 import dev.cetera.api.ceterapb.MemberStatus;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
@@ -19,6 +21,10 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -143,6 +149,50 @@ class AutopilotTest {
     @AfterEach
     void stopAll() {
         hosts.forEach(Host::stop);
+    }
+
+    @Test
+    void aJoinRequestThatNamesNoClusterIsRefused() throws Exception {
+        var host = new Host("a").start();
+        host.awaitHealthyVoters(1);
+        var request = JoinRequest.newBuilder().setID(7).setName("b").addPeerURLs("http://127.0.0.1:" + freePort());
+
+        assertThat(requestJoin(host, request).getReason()).contains("needs a member ID and a cluster ID");
+        long clusterId = host.call(channel -> KVGrpc.newBlockingStub(channel)
+                        .range(RangeRequest.newBuilder().setKey(KEY).build()))
+                .getHeader()
+                .getClusterId();
+        assertThat(requestJoin(host, request.setClusterID(clusterId)).getRefused())
+                .isFalse();
+    }
+
+    private static JoinResponse requestJoin(Host host, JoinRequest.Builder request) throws Exception {
+        try (var http =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+            var post = HttpRequest.newBuilder(URI.create(host.url() + "/members/join"))
+                    .header("Content-Type", "application/protobuf")
+                    .POST(HttpRequest.BodyPublishers.ofByteArray(request.build().toByteArray()));
+            return JoinResponse.parseFrom(http.send(post.build(), HttpResponse.BodyHandlers.ofByteArray())
+                    .body());
+        }
+    }
+
+    @Test
+    void aMemberThatAsksForTheV2ApiJoinsButBootstrapsOnlyWithARelease() throws Exception {
+        for (var autopilot : List.of("--autopilot=true", "--autopilot=false")) {
+            var refused = new Host("a").start("--enable-v2", autopilot);
+            assertThat(refused.startFuture)
+                    .failsWithin(TIMEOUT)
+                    .withThrowableThat()
+                    .withMessageContaining("--initial-cluster-release");
+            assertThat(refused.dataDir.resolve("member/wal")).doesNotExist();
+        }
+
+        var first = new Host("a").start("--enable-v2", "--initial-cluster-release=3.5");
+        first.awaitHealthyVoters(1);
+        var second = new Host("b");
+        second.start("--enable-v2", "--initial-cluster=a=" + first.url() + ",b=" + second.url())
+                .awaitHealthyVoters(2);
     }
 
     @Test

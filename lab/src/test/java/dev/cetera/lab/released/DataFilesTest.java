@@ -22,6 +22,7 @@ import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.ca.ClusterCaFile;
 import dev.cetera.cluster.Member;
+import dev.cetera.config.CommandLine;
 import dev.cetera.config.Config;
 import dev.cetera.ctl.Ctl;
 import dev.cetera.ctl.session.Terminal;
@@ -39,6 +40,7 @@ import dev.cetera.recovery.RecoveryFiles;
 import dev.cetera.schema.Backend;
 import dev.cetera.testkit.ReleasedApi;
 import dev.cetera.tls.MemberCertificates;
+import dev.cetera.version.Product;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannelBuilder;
@@ -49,6 +51,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -176,7 +179,16 @@ class DataFilesTest {
     void releasedDataDirOfAKilledMemberOpensWithAllContents(String fixtures) throws Exception {
         unzipDataDir(fixtures);
 
-        assertContents(directory, expected(fixtures, "data-dir.txt"));
+        assertContents(directory, fixtures, "data-dir.txt");
+    }
+
+    @ParameterizedTest
+    @FieldSource("FIXTURES")
+    void releasedDataDirKeepsItsReleaseWithoutTheFileThatRecordsIt(String fixtures) throws Exception {
+        boolean hadFile = Files.deleteIfExists(unzipDataDir(fixtures).resolve("initial-release"));
+        assertThat(hadFile).isEqualTo(!release(fixtures).equals("3.3"));
+
+        assertContents(directory, fixtures, "data-dir.txt");
     }
 
     @ParameterizedTest
@@ -190,7 +202,7 @@ class DataFilesTest {
 
         ceteractl("snapshot", "restore", backup.toString(), "--data-dir=" + data);
 
-        assertContents(data, expected(fixtures, "backup.txt"));
+        assertContents(data, fixtures, "backup.txt");
     }
 
     @ParameterizedTest
@@ -211,7 +223,7 @@ class DataFilesTest {
                 "--bump-revision=0",
                 "--data-dir=" + data);
 
-        assertContents(data, expected(fixtures, "backup.txt"));
+        assertContents(data, fixtures, "backup.txt");
     }
 
     // A member ignores derived files that it cannot read, so its contents alone do not show that they open.
@@ -230,7 +242,7 @@ class DataFilesTest {
         var memberDir = unzipDataDir("257a48b1/rebuilding/");
 
         assertThat(logOfOpeningTheIndex(memberDir)).first().asString().startsWith("resuming the rebuild");
-        assertContents(directory, expected("257a48b1/", "data-dir.txt"));
+        assertContents(directory, "257a48b1/", "data-dir.txt");
     }
 
     @Test
@@ -326,7 +338,7 @@ class DataFilesTest {
                 RESOURCES.resolve("738051a7/removed"), unzipDataDir("738051a7/").resolve("removed"));
         assertThat(marker).hasFileName(RemovalHandler.MARKER_FILE);
 
-        assertContents(directory, expected("738051a7/", "data-dir.txt"));
+        assertContents(directory, "738051a7/", "data-dir.txt");
 
         assertThat(marker).doesNotExist();
     }
@@ -389,6 +401,10 @@ class DataFilesTest {
         ReleasedApi.assertUnchanged("ceteractl-output", current);
     }
 
+    private static String release(String fixtures) {
+        return fixtures.equals("441248d/") ? "3.3" : fixtures.contains("/3.") ? fixtures.split("/", -1)[1] : "3.7";
+    }
+
     private static List<String> expected(String fixtures, String name) throws IOException {
         // RoleGet lists the implicit permission of root only from release 3.6.
         boolean listsRootPermission = !fixtures.endsWith("/3.4/") && !fixtures.endsWith("/3.5/");
@@ -439,21 +455,34 @@ class DataFilesTest {
         return output.toString(UTF_8);
     }
 
+    /// Starts a member without a flag for the release, with the configuration that both of its names give it.
     private static Cetera start(Path data) throws Exception {
-        var config = Config.ofFlags(
+        var flags = List.of(
                 "--data-dir=" + data,
                 "--heartbeat-interval=20",
                 "--election-timeout=200",
                 "--listen-peer-urls=http://127.0.0.1:0",
                 "--listen-client-urls=http://127.0.0.1:0",
                 "--advertise-client-urls=http://127.0.0.1:0");
+        var config = Config.ofFlags(flags.toArray(String[]::new));
+        for (var name : List.of("cetera", "etcd")) {
+            var run = (CommandLine.Outcome.Run) CommandLine.read(flags, Map.of(Product.PROGRAM_VARIABLE, name));
+            assertThat(run.config()).isEqualTo(config);
+        }
         return Cetera.start(config, cause -> System.err.println("the member stopped: " + cause));
     }
 
-    private static void assertContents(Path data, List<String> expected) throws Exception {
+    private static void assertContents(Path data, String fixtures, String listing) throws Exception {
         try (var member = start(data)) {
             member.awaitServing(30_000);
-            assertThat(dump(member.clientAddresses().getFirst().getPort())).containsExactlyElementsOf(expected);
+            int port = member.clientAddresses().getFirst().getPort();
+            assertThat(dump(port)).containsExactlyElementsOf(expected(fixtures, listing));
+            try (var version =
+                    URI.create("http://127.0.0.1:" + port + "/version").toURL().openStream()) {
+                assertThat(version)
+                        .asString(UTF_8)
+                        .contains("\"etcdserver\":\"" + release(fixtures), "\"etcdcluster\":\"" + release(fixtures));
+            }
         }
     }
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Bootstraps a cluster of Go and Cetera members with `--initial-cluster-release`.
+/// Bootstraps a cluster of Go and Cetera members without a flag for the release.
 @Tag("interop")
 class BootstrapInteropTest {
     @RegisterExtension
@@ -22,7 +22,7 @@ class BootstrapInteropTest {
     @Tag("variants")
     void goAndCeteraBootstrapTogether(String release) throws Exception {
         Program go = Program.etcd(release);
-        Program cetera = CETERA.withFlags("--initial-cluster-release=" + release);
+        Program cetera = CETERA.withDefaultRelease();
         Cluster cluster = Cluster.of(scope.directory(), 3);
         // The majority elects the first leader, which sets the cluster version. Its kind alternates.
         Program majority = Releases.ALL.indexOf(release) % 2 == 0 ? go : cetera;
@@ -32,7 +32,7 @@ class BootstrapInteropTest {
         mixed.makeLeader(cluster.member(1));
         // Without a snapshot, each kind replays the bootstrap entries that the other one wrote.
         mixed.replace(cluster.member(0), go);
-        mixed.replace(cluster.member(1), CETERA);
+        mixed.replace(cluster.member(1), cetera);
         mixed.verify();
     }
 }

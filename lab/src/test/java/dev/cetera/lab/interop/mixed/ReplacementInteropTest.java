@@ -1,7 +1,6 @@
 package dev.cetera.lab.interop.mixed;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
-import static dev.cetera.lab.interop.mixed.MixedCluster.CETERA;
 import static dev.cetera.rpc.GrpcRequests.putRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -26,6 +25,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("interop")
 @Isolated("beside two other clusters on two cores, members take too long to start")
 class ReplacementInteropTest {
+    private static final Program CETERA = MixedCluster.CETERA.withDefaultRelease();
+
     /// More than the 5000 entries that a leader keeps behind its snapshot, so that an empty member needs a snapshot.
     private static final int BACKLOG = 5600;
 

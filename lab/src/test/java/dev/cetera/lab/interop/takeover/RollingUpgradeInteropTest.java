@@ -10,6 +10,7 @@ import dev.cetera.lab.cluster.Writers;
 import dev.cetera.lab.cluster.Writers.Pace;
 import dev.cetera.lab.tier.Tier;
 import dev.cetera.testkit.TestScope;
+import dev.cetera.version.Releases;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -34,7 +35,12 @@ class RollingUpgradeInteropTest {
     /// One upgrade, with the versions that the programs report: x.y.z for servers, x.y for clusters.
     record Upgrade(Program from, Program to, String fromVersion, String toVersion) {
         static Upgrade of(Program from, Program to) {
-            return new Upgrade(from, to, from.version(), to.version());
+            return new Upgrade(from, to, version(from), version(to));
+        }
+
+        /// Without a flag, Cetera presents 3.3 in these clusters, whatever its `--version` is.
+        private static String version(Program program) {
+            return program.name().equals("cetera") ? Releases.OLDEST.text() : program.version();
         }
 
         String oldClusterVersion() {
@@ -56,12 +62,16 @@ class RollingUpgradeInteropTest {
     }
 
     static Stream<Upgrade> upgrades() {
-        Program cetera = Program.underTest();
+        Program cetera = Program.underTest().withDefaultRelease();
         var all = Stream.concat(
-                Stream.of(Upgrade.of(cetera, Program.etcd())),
+                Stream.of(Upgrade.of(cetera.withFlags("--initial-cluster-release=3.3"), Program.etcd())),
                 Program.otherEtcdVersions().stream()
                         // The guide's own upgrade runs with the options that users get.
-                        .map(etcd -> Upgrade.of(etcd, etcd.version().startsWith("3.2.") ? Program.asShipped() : cetera))
+                        .map(etcd -> Upgrade.of(
+                                etcd,
+                                etcd.version().startsWith("3.2.")
+                                        ? Program.asShipped().withDefaultRelease()
+                                        : cetera))
                         .filter(upgrade -> upgrade.oldClusterVersion().equals("3.2")
                                 || upgrade.oldClusterVersion().equals("3.3")));
         return all.filter(
