@@ -31,7 +31,7 @@ max-snapshots: 5
 max-wals: 5
 # Disk space beyond max-wals for members that catch up; 0 selects the default.
 catch-up-wal-bytes: 0
-# Comma-separated origins allowed by CORS; * allows any. Unless set, it is * from release 3.4.
+# Comma-separated origins allowed by CORS; * allows any. Unless it is set, those on loopback.
 # cors: ""
 # Comma-separated host names accepted in HTTP requests without TLS; * accepts any (from etcd 3.4).
 host-whitelist: "*"

@@ -118,9 +118,6 @@ public enum Feature {
 
     // By the presented release
 
-    /// `--cors` defaults to `*`.
-    ANY_ORIGIN_BY_DEFAULT(since("3.4.0")),
-
     /// Slow unary RPCs are logged by default.
     SLOW_CALL_WARNING(since("3.4.0")),
 

@@ -12,7 +12,6 @@ class FeatureTest {
     private static final Map<Feature, String> BOUNDARIES = Map.ofEntries(
             Map.entry(Feature.NESTED_TXN, "-3.2.0 +3.3.0 +3.7.0"),
             Map.entry(Feature.CORRUPT_ALARM, "-3.2.0 +3.3.0 +3.7.0"),
-            Map.entry(Feature.ANY_ORIGIN_BY_DEFAULT, "-3.3.0 +3.4.0 +3.7.0"),
             Map.entry(Feature.SLOW_CALL_WARNING, "-3.3.0 +3.4.0 +3.7.0"),
             Map.entry(Feature.JSON_LOG_BY_DEFAULT, "-3.4.0 +3.5.0 +3.7.0"),
             Map.entry(Feature.PRE_VOTE_BY_DEFAULT, "-3.4.0 +3.5.0 +3.7.0"),

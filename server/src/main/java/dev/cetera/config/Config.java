@@ -177,7 +177,7 @@ public final class Config {
 
     /// Access rules for browsers: `--cors` and `--host-whitelist`.
     ///
-    /// @param origins the origins allowed by CORS; `*` allows any, and an empty list none
+    /// @param origins the origins allowed by CORS; `*` allows any. Unless the flag is set, loopback is allowed
     /// @param hosts   the host names accepted in HTTP requests without TLS; `*` or an empty list accepts any
     public record Web(List<String> origins, List<String> hosts) {}
 

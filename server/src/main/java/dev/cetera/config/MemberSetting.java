@@ -59,7 +59,7 @@ public final class MemberSetting {
                     "0",
                     "Disk space beyond --max-wals for members that catch up; 0 selects the default.");
     static final Setting<String> CORS = MEMBER.text(
-            "cors", "", "Comma-separated origins allowed by CORS; * allows any, and is the default from release 3.4.");
+            "cors", "", "Comma-separated origins allowed by CORS; * allows any. Unless it is set, those on loopback.");
     static final Setting<String> HOST_WHITELIST = MEMBER.text(
             "host-whitelist",
             "*",

@@ -2,7 +2,6 @@ package dev.cetera.config;
 
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
-import java.util.List;
 
 /// The defaults that etcd changed after 3.3. Immutable.
 ///
@@ -21,12 +20,6 @@ public record ReleaseDefaults(Settings settings, Version release) {
     public long snapshotCount(long configured) {
         return configured == SNAPSHOT_COUNT && usesDefaultOf(Feature.SMALL_SNAPSHOT_COUNT, MemberSetting.SNAPSHOT_COUNT)
                 ? SMALL_SNAPSHOT_COUNT
-                : configured;
-    }
-
-    public Config.Web web(Config.Web configured) {
-        return configured.origins().isEmpty() && usesDefaultOf(Feature.ANY_ORIGIN_BY_DEFAULT, MemberSetting.CORS)
-                ? new Config.Web(List.of("*"), configured.hosts())
                 : configured;
     }
 

@@ -3,7 +3,6 @@ package dev.cetera.embed;
 import dev.cetera.config.Config;
 import dev.cetera.config.Config.Profiling;
 import dev.cetera.config.MemberSetting;
-import dev.cetera.config.ReleaseDefaults;
 import dev.cetera.http.BodyAdmissionHandler;
 import dev.cetera.http.CorsAndHostFilter;
 import dev.cetera.http.json.Gateway;
@@ -51,7 +50,6 @@ final class ClientPort implements AutoCloseable {
 
     private final Config config;
     private final Metrics metrics;
-    private final Supplier<Config.Web> web;
     private final InProcessChannel inProcess = new InProcessChannel();
     private final MuxListener port;
 
@@ -73,11 +71,9 @@ final class ClientPort implements AutoCloseable {
             ClientSockets sockets,
             int maxMessageBytes)
             throws IOException {
-        Supplier<Config.Web> webConfig = () -> new ReleaseDefaults(config.settings(), release.get()).web(config.web());
         var v2Api = new AtomicReference<@Nullable V2Api>();
         this.config = config;
         this.metrics = metrics;
-        this.web = webConfig;
         this.v2 = v2Api;
         var addresses = listeners.clientAddresses();
         sockets.listen();
@@ -86,7 +82,7 @@ final class ClientPort implements AutoCloseable {
         var gateway = new Gateway(inProcess, maxMessageBytes, requestMillis, memory).withRelease(release);
         gateway.attach(eventLoops.heapPool());
         Supplier<List<ChannelHandler>> beforeRouter = () -> {
-            var handlers = new ArrayList<>(CorsAndHostFilter.handlers(webConfig.get()));
+            var handlers = new ArrayList<>(CorsAndHostFilter.handlers(config));
             if (config.settings().get(MemberSetting.ENABLE_GRPC_GATEWAY)) {
                 handlers.add(gateway.newHandler());
             }
@@ -142,7 +138,7 @@ final class ClientPort implements AutoCloseable {
 
     /// Logs that clients are served, and the bound addresses: with host names resolved and port 0 replaced.
     void logServing() {
-        var origins = web.get().origins();
+        var origins = config.web().origins();
         if (!origins.isEmpty()) {
             LOG.info("cors = " + String.join(",", origins));
         }

@@ -81,7 +81,7 @@ final class SettingsLogger {
         var retention = defaults.retention(config.retention());
         var raft = config.raft();
         var addresses = config.addresses();
-        var web = defaults.web(config.web());
+        var web = config.web();
         var walDir = Objects.requireNonNullElse(config.walDir(), "");
         return LogEvent.of("starting an etcd server")
                 .with("etcd-version", release.text())

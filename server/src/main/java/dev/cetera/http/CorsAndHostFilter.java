@@ -1,6 +1,7 @@
 package dev.cetera.http;
 
 import com.google.protobuf.ByteString;
+import dev.cetera.config.Config;
 import dev.cetera.config.Config.Web;
 import dev.cetera.net.TlsState;
 import io.netty.buffer.Unpooled;
@@ -20,6 +21,7 @@ import io.netty.util.ReferenceCountUtil;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Enforces the CORS and Host header policies, which protect a member from requests that a malicious web page makes a
@@ -30,23 +32,27 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
     private static final String ALLOWED_METHODS = "POST, GET, OPTIONS, PUT, DELETE";
     private static final String ALLOWED_HEADERS = "accept, content-type, authorization";
     private static final List<String> GATEWAY_PREFIXES = List.of("/v3beta/", "/v3alpha/", "/v3/");
+    private static final Pattern LOOPBACK_ORIGIN =
+            Pattern.compile("https?://(localhost|127(\\.\\d{1,3}){3}|\\[::1])(:\\d+)?/?");
 
     private static final Response EMPTY = new Response(200, "", ByteString.EMPTY, Map.of());
 
     private final Web web;
+    private final boolean allowsLoopback;
     /// The `Access-Control-Allow-Origin` of the pending response, or null to send no CORS headers.
     private @Nullable String allowedOrigin;
 
     private boolean discarding;
 
-    private CorsAndHostFilter(Web web) {
-        this.web = web;
+    private CorsAndHostFilter(Config config) {
+        this.web = config.web();
+        this.allowsLoopback = !config.settings().isSet("cors");
     }
 
     /// Returns the handlers to install between the HTTP codec and the request handlers. They admit one request at a
     /// time.
-    public static List<ChannelHandler> handlers(Web web) {
-        return List.of(new HttpPipeliningHandler(), new CorsAndHostFilter(web));
+    public static List<ChannelHandler> handlers(Config config) {
+        return List.of(new HttpPipeliningHandler(), new CorsAndHostFilter(config));
     }
 
     @Override
@@ -76,13 +82,11 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
         var origin = request.headers().get("Origin", "");
         // A browser sends a form by POST without a preflight request.
         boolean isV2Post = path.startsWith("/v2/") && request.method().name().equals("POST");
-        if ((isV2Post || startsWithOneOf(path, GATEWAY_PREFIXES))
-                && !isOriginAllowed(origin, request.headers().get("Host", ""))) {
+        if ((isV2Post || startsWithOneOf(path, GATEWAY_PREFIXES)) && !isOriginAllowed(origin, request.headers())) {
             respond(ctx, request, Response.error(403, "403 Forbidden: origin " + origin + " is not allowed by --cors"));
             return false;
         }
-        allowedOrigin =
-                web.origins().contains(WILDCARD) ? WILDCARD : web.origins().contains(origin) ? origin : null;
+        allowedOrigin = web.origins().contains(WILDCARD) ? WILDCARD : isListed(origin) ? origin : null;
         if (request.method().name().equals("OPTIONS")) {
             respond(ctx, request, EMPTY);
             return false;
@@ -106,13 +110,22 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
     }
 
     /// Returns whether the `Origin` header is absent, is allowed by `--cors`, or denotes a same-origin request.
-    private boolean isOriginAllowed(String origin, String host) {
+    private boolean isOriginAllowed(String origin, HttpHeaders headers) {
         return origin.isEmpty()
                 || web.origins().contains(WILDCARD)
-                || web.origins().contains(origin)
+                || isListed(origin)
+                // A reverse proxy may have replaced the Host header. No page can set this one.
+                || headers.contains("Sec-Fetch-Site", "same-origin", true)
                 || origin.toLowerCase(Locale.ROOT)
                         .replaceFirst("^https?://", "")
-                        .equals(host.toLowerCase(Locale.ROOT));
+                        .equalsIgnoreCase(headers.get("Host", ""));
+    }
+
+    /// Unless `--cors` is set, the origins are those on loopback, which WebSocket libraries also send.
+    private boolean isListed(String origin) {
+        return allowsLoopback
+                ? LOOPBACK_ORIGIN.matcher(origin).matches()
+                : web.origins().contains(origin);
     }
 
     /// Returns the host name from the `Host` header, without the port.

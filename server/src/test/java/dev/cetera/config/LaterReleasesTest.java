@@ -174,18 +174,17 @@ final class LaterReleasesTest {
 
     @ParameterizedTest
     @CsvSource({
-        "3.3.27, '', false, 100000, '[]'",
-        "3.4.0, '', false, 100000, '[*]'",
-        "3.5.0, '', true, 100000, '[*]'",
-        "3.6.0, '', true, 10000, '[*]'",
-        "3.7.0, --pre-vote=false --snapshot-count=100000 --cors=, false, 100000, '[]'"
+        "3.3.27, '', false, 100000",
+        "3.4.0, '', false, 100000",
+        "3.5.0, '', true, 100000",
+        "3.6.0, '', true, 10000",
+        "3.7.0, --pre-vote=false --snapshot-count=100000, false, 100000"
     })
-    void defaultsFollowTheReleaseUnlessSet(String release, String flags, boolean preVote, long count, String origins) {
+    void defaultsFollowTheReleaseUnlessSet(String release, String flags, boolean preVote, long count) {
         var config = config(flags);
         var defaults = defaultsAt(release, config);
         assertThat(defaults.preVote(config.clustering().preVote())).isEqualTo(preVote);
         assertThat(defaults.snapshotCount(config.raft().snapshotCount())).isEqualTo(count);
-        assertThat(defaults.web(config.web()).origins()).hasToString(origins);
     }
 
     @ParameterizedTest

@@ -3,23 +3,29 @@ package dev.cetera.http;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.config.Config.Web;
+import dev.cetera.config.Config;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.util.ReferenceCountUtil;
-import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class CorsAndHostFilterTest {
-    private static final Web WITH_WHITELIST = new Web(List.of(), List.of("ok.example", "::1"));
+    private static final Config WITH_WHITELIST = Config.ofFlags("--host-whitelist=ok.example,::1");
 
     /// Returns the filter's response to a request with these headers, or an empty string if it is passed on.
-    private static String send(Web web, String headers) {
+    private static String send(Config config, String headers) {
+        return send(config, "GET /version", headers);
+    }
+
+    private static String send(Config config, String request, String headers) {
         var channel = new EmbeddedChannel(new HttpServerCodec());
-        CorsAndHostFilter.handlers(web).forEach(channel.pipeline()::addLast);
-        channel.writeInbound(Unpooled.copiedBuffer("GET /version HTTP/1.1\r\n" + headers + "\r\n", US_ASCII));
+        CorsAndHostFilter.handlers(config).forEach(channel.pipeline()::addLast);
+        channel.writeInbound(Unpooled.copiedBuffer(request + " HTTP/1.1\r\n" + headers + "\r\n", US_ASCII));
         var out = new StringBuilder();
         for (var message = channel.<Object>readOutbound(); message != null; message = channel.readOutbound()) {
             if (message instanceof ByteBuf bytes) {
@@ -55,11 +61,36 @@ final class CorsAndHostFilterTest {
         assertThat(send(WITH_WHITELIST, "")).startsWith("HTTP/1.1 421 ");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        ", http://evil.example, cross-site, false",
+        ", null, cross-site, false",
+        ", http://localhost.evil.example, cross-site, false",
+        ", http://127.0.0.1.evil.example, cross-site, false",
+        ", http://other.member.example, same-site, false",
+        ", http://localhost:3000, cross-site, true",
+        ", http://localhost/, '', true",
+        ", https://[::1]:8443, cross-site, true",
+        ", http://member.example:2379, '', true",
+        ", https://front.example, same-origin, true",
+        "'', http://localhost:3000, cross-site, false",
+        "*, http://evil.example, cross-site, true",
+        "http://app.example, http://app.example, cross-site, true",
+        "http://app.example, http://localhost:3000, cross-site, false"
+    })
+    void aPageOfAnotherSiteNeedsItsOriginInCors(@Nullable String cors, String origin, String site, boolean isAdmitted) {
+        var response = send(
+                cors == null ? Config.ofFlags() : Config.ofFlags("--cors=" + cors),
+                "POST /v3/kv/put",
+                "Host: member.example:2379\r\nOrigin: " + origin + "\r\nSec-Fetch-Site: " + site + "\r\n");
+
+        assertThat(response.lines().findFirst().orElse("")).isEqualTo(isAdmitted ? "" : "HTTP/1.1 403 Forbidden");
+    }
+
     @Test
     void emptyOrWildcardWhitelistAllowsAnyHost() {
-        assertThat(send(new Web(List.of(), List.of()), "Host: evil.example\r\n"))
+        assertThat(send(Config.ofFlags("--host-whitelist="), "Host: evil.example\r\n"))
                 .isEmpty();
-        assertThat(send(new Web(List.of(), List.of("*")), "Host: evil.example\r\n"))
-                .isEmpty();
+        assertThat(send(Config.ofFlags(), "Host: evil.example\r\n")).isEmpty();
     }
 }

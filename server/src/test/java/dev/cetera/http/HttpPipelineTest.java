@@ -2,7 +2,7 @@ package dev.cetera.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.config.Config.Web;
+import dev.cetera.config.Config;
 import dev.cetera.listener.MuxListener;
 import dev.cetera.version.Releases;
 import io.netty.buffer.Unpooled;
@@ -82,7 +82,7 @@ final class HttpPipelineTest {
 
     /// Returns the handlers that precede the router on the client port.
     private static List<ChannelHandler> corsHandlers() {
-        return CorsAndHostFilter.handlers(new Web(List.of(), List.of()));
+        return CorsAndHostFilter.handlers(Config.ofFlags());
     }
 
     /// Returns a connection whose router responds only to `/version`.

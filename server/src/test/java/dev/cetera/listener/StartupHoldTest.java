@@ -92,7 +92,7 @@ final class StartupHoldTest {
                 new KeepAlive(0, 0, 0),
                 metrics,
                 () -> {
-                    var handlers = new ArrayList<>(CorsAndHostFilter.handlers(new Config.Web(List.of(), List.of())));
+                    var handlers = new ArrayList<>(CorsAndHostFilter.handlers(Config.ofFlags()));
                     handlers.add(gateway.newHandler());
                     return handlers;
                 },

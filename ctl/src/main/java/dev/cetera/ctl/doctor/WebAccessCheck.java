@@ -33,7 +33,7 @@ final class WebAccessCheck {
                     "authentication is off, and any web page can write keys through a browser that reaches "
                             + String.join(", ", names),
                     "# Enable authentication or require client certificates. Or restart the members with --enable-grpc-gateway=false;"
-                            + " on Cetera, --cors with your own origins is enough.");
+                            + " on Cetera, it is enough to remove * from --cors.");
         }
     }
 

@@ -150,7 +150,7 @@ class RawHttpInteropTest {
         var cetera = scope.closing(Member.create(scope.directory(), "m1"));
         var etcd = scope.closing(Member.create(scope.directory(), "m2"));
         etcd.launch(Program.etcd(release));
-        cetera.start(Program.underTest(), "--initial-cluster-release=" + release);
+        cetera.start(Program.underTest(), "--initial-cluster-release=" + release, "--cors=*");
         etcd.awaitHealthy(Cluster.WAIT_TIMEOUT);
         for (var member : List.of(cetera, etcd)) {
             Await.await(

@@ -86,7 +86,7 @@ public final class HttpProxy implements AutoCloseable {
                 config.keepAlive(),
                 new MuxListener.Traffic(new Counter(), new Counter()),
                 () -> {
-                    var handlers = new ArrayList<>(CorsAndHostFilter.handlers(config.web()));
+                    var handlers = new ArrayList<>(CorsAndHostFilter.handlers(config));
                     handlers.add(new RequestHandler(context, routes.keySet()));
                     handlers.add(new BodyAdmissionHandler(eventLoops.clientMemory()));
                     return handlers;
