@@ -19,7 +19,7 @@ final class FlagValidator {
     private static final String REVISION = "revision";
     private static final long MAX_ELECTION_MILLIS = 50_000;
     /// The longest duration that fits in nanoseconds: 292 years.
-    private static final long MAX_HOURS = TimeUnit.NANOSECONDS.toHours(Long.MAX_VALUE);
+    private static final long MAX_HOURS = Long.MAX_VALUE / TimeUnit.HOURS.toNanos(1);
     /// Well below protobuf's limit of 2 GiB, leaving space for the messages that wrap a request.
     private static final long MAX_REQUEST_BYTES = 1_000_000_000;
 

@@ -106,7 +106,7 @@ final class PeerAddressVerifier {
         } catch (CertificateParsingException e) {
             return List.of("malformed names"); // matches no address
         }
-        return names;
+        return List.copyOf(names);
     }
 
     static List<String> addresses(X509Certificate certificate) {

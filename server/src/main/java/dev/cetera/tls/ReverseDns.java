@@ -30,7 +30,7 @@ final class ReverseDns {
                     var name = String.valueOf(records.get(i));
                     names.add(name.endsWith(".") ? name.substring(0, name.length() - 1) : name);
                 }
-                return names;
+                return List.copyOf(names);
             } finally {
                 context.close();
             }

@@ -394,7 +394,7 @@ public final class Lessor {
                         .build());
             }
         }
-        return checkpoints;
+        return List.copyOf(checkpoints);
     }
 
     /// Returns whether a lease has an applied or proposed checkpoint.

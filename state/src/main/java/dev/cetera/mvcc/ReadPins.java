@@ -121,7 +121,7 @@ public final class ReadPins {
                 "more old changes in memory than -Xmx allows",
                 errors);
         heldHeapBytes = heapBytes(views(readers, latest));
-        return errors;
+        return List.copyOf(errors);
     }
 
     private List<Usage> usages() {

@@ -7,6 +7,7 @@ import dev.cetera.raft.EntryType;
 import dev.cetera.raft.HardState;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -96,7 +97,7 @@ public class WalBench {
         for (int i = 1; i <= count; i++) {
             entries.add(new Entry(1, prevIndex + i, EntryType.NORMAL, data));
         }
-        return entries;
+        return Collections.unmodifiableList(entries);
     }
 
     private static void maybePurge(Wal wal, long lastIndex) throws IOException {

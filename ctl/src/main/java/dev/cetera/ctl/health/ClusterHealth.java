@@ -105,7 +105,7 @@ public record ClusterHealth(
         if (problems.isEmpty() && toleratesNoFailure()) {
             problems.add("the cluster tolerates no failure: " + describeFaults());
         }
-        return problems;
+        return List.copyOf(problems);
     }
 
     /// Returns whether a Cetera member reports that the stop of a voter may end the quorum of three voters or more.

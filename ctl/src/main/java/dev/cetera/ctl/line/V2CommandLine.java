@@ -6,7 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A command line parsed by the rules of etcdctl's v2 mode, which are those of Go's `flag` package: one dash equals
+/// A command line parsed by the rules of etcdctl's v2 mode, which are those of Go's package flag: one dash equals
 /// two, letters cannot be combined, and commands cannot be abbreviated.
 ///
 /// Global flags precede the command. The command's own flags may also follow its arguments. Confined to one thread.

@@ -224,7 +224,7 @@ public final class Session implements AutoCloseable {
             if (GlobalFlags.hasEmptyEndpoint(flags())) {
                 endpoints.add("");
             }
-            return endpoints;
+            return List.copyOf(endpoints);
         }
         try {
             return members().getMembersList().stream()

@@ -145,7 +145,7 @@ public record Program(String name, List<String> command, Map<String, String> env
                 programs.add(new Program("etcd-" + program.version(), program.command(), Map.of()));
             }
         }
-        return programs;
+        return List.copyOf(programs);
     }
 
     /// Returns the x.y.z version that `--version` prints.

@@ -168,7 +168,7 @@ final class Deployment implements AutoCloseable {
         }
         var flags = new ArrayList<>(releaseFlag(member));
         flags.add("--initial-cluster=" + initialClusterFlag);
-        return flags;
+        return List.copyOf(flags);
     }
 
     /// Cetera gets the release as a flag only when a cluster is created. Otherwise it must detect it.

@@ -36,18 +36,13 @@ class WorkloadTest {
 
         var outcomeCounts = cluster.workload.outcomeCounts();
         for (var kind : OperationKind.values()) {
-            if (kind == OperationKind.COUNT) {
-                assertThat(cluster.workload.counts()).isNotEmpty();
-            } else if (kind == OperationKind.ACCOUNT) {
-                assertThat(outcomeCounts.row(kind).succeeded())
-                        .as("without users")
-                        .isZero();
-            } else if (kind == OperationKind.MOVE_LEADER) {
-                assertThat(outcomeCounts.row(kind).rejected()).isPositive();
-            } else {
-                assertThat(outcomeCounts.row(kind).succeeded())
-                        .as(kind.toString())
-                        .isPositive();
+            var counts = outcomeCounts.row(kind);
+            switch (kind) {
+                case COUNT -> assertThat(cluster.workload.counts()).isNotEmpty();
+                case ACCOUNT ->
+                    assertThat(counts.succeeded()).as("without users").isZero();
+                case MOVE_LEADER -> assertThat(counts.rejected()).isPositive();
+                default -> assertThat(counts.succeeded()).as(kind.toString()).isPositive();
             }
         }
         assertThat(outcomeCounts.events()).isPositive();

@@ -202,7 +202,7 @@ public final class LinearizableReads {
         while (!confirmed.isEmpty() && confirmed.element().index() <= appliedIndex) {
             ready.add(confirmed.remove());
         }
-        return ready;
+        return List.copyOf(ready);
     }
 
     private void complete(ConfirmedRound round) {

@@ -73,7 +73,7 @@ final class DoctorCommand {
             var path = Path.of(name);
             paths.add(Files.exists(path) ? path.toRealPath() : path);
         }
-        return paths;
+        return List.copyOf(paths);
     }
 
     private static @Nullable Version target(Session session) throws CommandException {
