@@ -18,6 +18,7 @@ import dev.cetera.raft.Status;
 import dev.cetera.version.Feature;
 import dev.cetera.version.PresentedRelease;
 import dev.cetera.version.Releases;
+import dev.cetera.version.VersionPolicy;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -119,7 +120,17 @@ final class AttributePublisher {
     /// passes through obsolete versions, and a leader that saw one could lower the cluster version to it.
     synchronized void followCluster() {
         if (caughtUp) {
-            release.set(Releases.presentedAt(members.get().version(), release.get()));
+            var usable = Releases.presentedAt(peerReleases.usableVersion(release.get()), release.get());
+            release.set(Releases.presentedAt(members.get().version(), usable));
+        }
+    }
+
+    /// While the cluster version is undecided, presents no later release than the etcd members have. Its rules for
+    /// certificates could keep an etcd leader from reading this member's version, and so from ever deciding.
+    void followEtcdMembers() {
+        if (!VersionPolicy.isDecided(members.get().version())) {
+            var _ = peerReleases.refresh();
+            followCluster();
         }
     }
 

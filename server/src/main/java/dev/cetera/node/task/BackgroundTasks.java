@@ -188,6 +188,7 @@ public final class BackgroundTasks {
         leaseExpiry.revokeExpired(nowNanos);
         leaseCheckpointer.check(nowNanos);
         v2KeyExpiry.check();
+        attributePublisher.followEtcdMembers();
         attributePublisher.publishIfNeeded();
         checkVersions();
     }

@@ -10,6 +10,7 @@ import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.node.engine.InMemoryCluster.TestMember;
+import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import java.util.List;
 import java.util.Objects;
@@ -133,6 +134,8 @@ class PeerReleaseRulesTest {
 
             assertThat(ceteraMember.node().clusterVersion()).isEqualTo("3.0.0");
             assertThat(ceteraMember.state().usableVersion()).isEqualTo(Version.parse(usableVersion));
+            assertThat(ceteraMember.state().release())
+                    .isEqualTo(Releases.presentedAt(Version.parse(usableVersion), Releases.OLDEST));
             assertThat(ceteraMember.get("nested")).isEqualTo("value");
         }
     }

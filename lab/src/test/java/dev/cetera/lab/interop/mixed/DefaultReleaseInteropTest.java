@@ -3,17 +3,21 @@ package dev.cetera.lab.interop.mixed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.Ceteractl;
 import dev.cetera.lab.tier.Variants;
 import dev.cetera.testkit.TestScope;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import dev.cetera.version.Product;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 
@@ -144,6 +148,28 @@ class DefaultReleaseInteropTest {
         assertServes(cluster, expected, expected);
         replace(cluster.member(0), Program.etcd(expected));
         assertServes(cluster, expected, expected);
+    }
+
+    /// From 3.4, a CA file alone would make Cetera reject these certificates. It never leads here.
+    @Test
+    void aBootstrapWithEtcd33GetsItsVersionAlthoughPeerCertificatesAreOnlyForServers() throws Exception {
+        var ca = new TestCa(scope.directory(), "ca");
+        var spec = CertificateSpec.of("member", "IP:127.0.0.1");
+        var both = ca.sign("both", spec);
+        var peer = ca.sign("peer", spec.serverAuthOnly());
+        var cluster = scope.closing(Cluster.withTls(
+                new ClusterTls(ca.file(), both.certificate(), both.key()),
+                scope.directory(),
+                3,
+                "--peer-cert-file=" + peer.certificate(),
+                "--peer-key-file=" + peer.key(),
+                "--peer-client-cert-auth=false"));
+        var follower = AS_CETERA.withFlags("--election-timeout=50000", "--initial-election-tick-advance=false");
+
+        cluster.start(List.of(follower, Program.etcd("3.3"), Program.etcd("3.3")));
+
+        put(cluster);
+        assertServes(cluster, "3.3", "3.3");
     }
 
     @ParameterizedTest(name = "etcd {0}")
