@@ -26,7 +26,7 @@ class LoadGeneratorTest {
     @Test
     void rateLimitedRunWritesRateTimesDurationKeys() throws InterruptedException {
         new LoadGenerator(3, prefix, 16, latencySamples, writtenKeys::add)
-                .runAtRate(new RateLimiter(1_000, 50, System.nanoTime(), 50_000_000));
+                .runAtRate(new RateLimiter(1_000, Integer.MAX_VALUE, System.nanoTime(), 50_000_000));
         assertThat(writtenKeys).hasSize(50);
     }
 
