@@ -58,7 +58,7 @@ public final class MemberSetting {
                     "catch-up-wal-bytes",
                     "0",
                     "Disk space beyond --max-wals for members that catch up; 0 selects the default.");
-    static final Setting<String> CORS = MEMBER.text(
+    public static final Setting<String> CORS = MEMBER.text(
             "cors", "", "Comma-separated origins allowed by CORS; * allows any. Unless it is set, those on loopback.");
     static final Setting<String> HOST_WHITELIST = MEMBER.text(
             "host-whitelist",

@@ -3,6 +3,7 @@ package dev.cetera.http;
 import com.google.protobuf.ByteString;
 import dev.cetera.config.Config;
 import dev.cetera.config.Config.Web;
+import dev.cetera.config.MemberSetting;
 import dev.cetera.net.TlsState;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
@@ -46,7 +47,7 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
 
     private CorsAndHostFilter(Config config) {
         this.web = config.web();
-        this.allowsLoopback = !config.settings().isSet("cors");
+        this.allowsLoopback = !config.settings().isSet(MemberSetting.CORS);
     }
 
     /// Returns the handlers to install between the HTTP codec and the request handlers. They admit one request at a
