@@ -11,6 +11,7 @@ import dev.cetera.raft.HardState;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.MetaKey;
+import dev.cetera.schema.Revision;
 import dev.cetera.wal.Wal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -41,10 +42,11 @@ class SnapshotRestoreTest extends DataDirFixture {
     @Test
     void restoreCreatesAnOwnerOnlyDataDirectory() throws Exception {
         var file = writeSnapshot(0).toString();
-        var commandResult = CommandResult.runCtl("snapshot", "restore", file, "--data-dir", path("new"));
+        var commandResult =
+                CommandResult.runCtl("snapshot", "restore", file, "--data-dir", path("new"), "--bump-revision=0");
         assertThat(commandResult.code()).isZero();
         assertThat(commandResult.err())
-                .endsWith(" I | etcdserver/membership: added member 8e9e05c52164694d [http://localhost:2380] to cluster"
+                .contains(" I | etcdserver/membership: added member 8e9e05c52164694d [http://localhost:2380] to cluster"
                         + " cdf818194e3a8c32\n");
         assertThat(readKeyValues(snapDir("new").resolve("db"))).hasSize(10);
         assertThat(Wal.read(Disk.real(), snapDir("new").resolveSibling("wal"), new Wal.SnapshotMark(1, 1))
@@ -109,7 +111,14 @@ class SnapshotRestoreTest extends DataDirFixture {
                 List.of(writeSnapshot(1).toString()),
                 List.of(garbage, "--skip-hash-check"),
                 List.of(unhashedBackend, "--skip-hash-check", "--bump-revision=" + Long.MAX_VALUE, "--mark-compacted"),
-                List.of(unhashedBackend, "--skip-hash-check", "--bump-revision=1"));
+                List.of(unhashedBackend, "--skip-hash-check", "--bump-revision=1"),
+                List.of(
+                        unhashedBackend,
+                        "--skip-hash-check",
+                        "--bump-revision=" + Revision.MAX_MAIN,
+                        "--mark-compacted"),
+                List.of(unhashedBackend, "--skip-hash-check", "--bump-revision=0", "--mark-compacted"),
+                List.of(unhashedBackend, "--skip-hash-check", "--mark-compacted=false"));
         for (var arguments : failingArguments) {
             for (var target : List.of("volume", "volume/a/b")) {
                 var line = new ArrayList<>(

@@ -39,6 +39,15 @@ public final class MemberId {
         return hash(bytes.array());
     }
 
+    /// Returns the ID of a cluster that is restored from a snapshot. Hosts restore separately, so all builds must
+    /// agree.
+    ///
+    /// @param clusterId the ID that the flags give
+    /// @param contents identifies the restored data
+    public static long restoredClusterId(long clusterId, String contents) {
+        return hash(text(clusterId) + "/" + contents);
+    }
+
     public static String text(long id) {
         return Long.toHexString(id);
     }

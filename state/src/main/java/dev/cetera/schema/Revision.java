@@ -18,6 +18,9 @@ public record Revision(long main, long sub) implements Comparable<Revision> {
     /// The bit width of a valid main revision: unreachable in practice, and with headroom for later increments.
     private static final int MAIN_BITS = 62;
 
+    /// The highest main revision that a backend may hold.
+    public static final long MAX_MAIN = (1L << MAIN_BITS) - 1;
+
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
     private static final int PUT_LENGTH = 17;
     private static final int TOMBSTONE_LENGTH = 18;

@@ -11,7 +11,9 @@ import dev.cetera.schema.Bucket;
 import dev.cetera.schema.MetaKey;
 import dev.cetera.schema.Revision;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
 
@@ -33,6 +35,28 @@ public final class KeyHistory {
             scan(tx, file, Long.MAX_VALUE, live::add);
             return live.liveKeys();
         }
+    }
+
+    /// Returns a digest of the keys that exist at the latest revision, with their values, revisions and leases. It does
+    /// not depend on the history, so it is the same for all members of a cluster at one revision.
+    ///
+    /// @param scratch a directory for temporary files
+    public static String liveDigest(ReadTx tx, Path scratch) throws IOException {
+        var digest = SnapshotFile.sha256();
+        try (var live = new LiveRows(tx.path(), scratch)) {
+            scan(tx, tx.path(), Long.MAX_VALUE, live::add);
+            var rows = new AtomicLong();
+            scan(tx, tx.path(), Long.MAX_VALUE, (_, value) -> {
+                // An empty row is not a key. It only records the revision of an earlier restore.
+                if (live.isLive(rows.incrementAndGet(), value) && value.length > 0) {
+                    digest.update(ByteBuffer.allocate(Integer.BYTES)
+                            .putInt(value.length)
+                            .array());
+                    digest.update(value);
+                }
+            });
+        }
+        return HexFormat.of().formatHex(digest.digest());
     }
 
     /// Returns the hash that a member would report after starting on the file.
@@ -106,16 +130,20 @@ public final class KeyHistory {
     /// Returns the revision that a member would have after starting on the file.
     public static long revision(ReadTx tx) throws IOException {
         // A compaction may have removed the newest rows.
-        long revision = Math.max(1, compactRevision(tx));
+        return Math.max(Math.max(1, compactRevision(tx)), newestRow(tx));
+    }
+
+    /// Returns the revision of the newest row, or 0 if there is none.
+    public static long newestRow(ReadTx tx) throws IOException {
         var bucket = tx.bucket(Bucket.KEY.bytes());
         var cursor = bucket == null ? null : bucket.cursor();
         if (cursor == null || !cursor.last()) {
-            return revision;
+            return 0;
         }
         if (!Revision.isKey(cursor.key())) {
             throw new CorruptionException(tx.path(), -1, "invalid revision in bucket key");
         }
-        return Math.max(revision, Revision.mainOf(cursor.key()));
+        return Revision.mainOf(cursor.key());
     }
 
     /// Returns the revision of the last compaction, finished or not; -1 for none.

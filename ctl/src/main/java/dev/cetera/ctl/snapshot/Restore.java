@@ -36,10 +36,9 @@ import java.util.stream.Collectors;
 /// that bootstrap the cluster, all committed and covered by a raft snapshot, so that any etcd release can start on it.
 ///
 /// @param walDirectory may be outside the data directory
-/// @param revisionBump the amount by which to raise the revision, which is then marked as compacted; 0 to leave it
-///     unchanged
+/// @param raisedRevision the new revision, which is marked as compacted; 0 to keep the revision and the history
 public record Restore(
-        Disk disk, Path snapDirectory, Path walDirectory, Resolved initialCluster, long memberId, long revisionBump) {
+        Disk disk, Path snapDirectory, Path walDirectory, Resolved initialCluster, long memberId, long raisedRevision) {
     private static final long TERM = 1;
 
     /// Converts the backend, which must already be in place as `db`, for the new cluster and writes the WAL.
@@ -58,7 +57,7 @@ public record Restore(
         try (var bolt = Bolt.open(disk, snapDirectory.resolve("db"), BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             resetCluster(tx, initialCluster.members(), initialCluster.members().size(), TERM);
-            if (revisionBump > 0) {
+            if (raisedRevision > 0) {
                 bumpRevision(tx);
             }
             tx.commit();
@@ -91,21 +90,9 @@ public record Restore(
     /// Raises the revision as etcd does: a row without a key-value record holds the new revision, and the first
     /// start compacts to it.
     private void bumpRevision(WriteTx tx) throws IOException {
-        var keys = bucket(tx, Bucket.KEY);
-        var meta = bucket(tx, Bucket.META);
-        var cursor = keys.cursor();
-        long latestRevision = cursor.last() ? Revision.mainOf(cursor.key()) : 0;
-        // A compaction may have removed the newest rows, and the revision must not go back.
-        for (var compaction : List.of(MetaKey.SCHEDULED_COMPACTION, MetaKey.FINISHED_COMPACTION)) {
-            var stored = meta.get(compaction.bytes());
-            latestRevision = stored == null ? latestRevision : Math.max(latestRevision, Revision.mainOf(stored));
-        }
-        if (revisionBump > Long.MAX_VALUE - latestRevision) {
-            throw new IOException("--bump-revision " + revisionBump + " overflows revision " + latestRevision);
-        }
-        var bumpedKey = Revision.putKey(latestRevision + revisionBump, 0);
-        keys.put(bumpedKey, new byte[0]);
-        meta.put(MetaKey.SCHEDULED_COMPACTION.bytes(), bumpedKey);
+        var bumpedKey = Revision.putKey(raisedRevision, 0);
+        bucket(tx, Bucket.KEY).put(bumpedKey, new byte[0]);
+        bucket(tx, Bucket.META).put(MetaKey.SCHEDULED_COMPACTION.bytes(), bumpedKey);
     }
 
     private static byte[] bigEndian(long value) {

@@ -200,7 +200,7 @@ class DataFilesTest {
         }
         var data = directory.resolve("data");
 
-        ceteractl("snapshot", "restore", backup.toString(), "--data-dir=" + data);
+        ceteractl("snapshot", "restore", backup.toString(), "--bump-revision=0", "--data-dir=" + data);
 
         assertContents(data, fixtures, "backup.txt");
     }

@@ -9,6 +9,7 @@ import dev.cetera.node.engine.MemberState;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerClient.ClusterView;
+import dev.cetera.node.spi.RestoreMismatch;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -132,7 +133,12 @@ final class MembershipCheck {
                         ? ""
                         : "run 'member remove "
                                 + MemberId.text(listedMember.get().id()) + "', " + addStep;
-        return cause + "; to join them, " + membershipSteps + "move " + config.memberDir()
+        boolean sameFlags = view.clusterId() != state.clusterId()
+                && view.members().stream().anyMatch(member -> member.id() == state.memberId());
+        var join = sameFlags
+                ? "; " + RestoreMismatch.REMEDY + "; or, if the peers have the right data, to join them, "
+                : "; to join them, ";
+        return cause + join + membershipSteps + "move " + config.memberDir()
                 + (config.walDir() == null ? "" : " and " + config.effectiveWalDir())
                 + " aside, and start with --initial-cluster-state=existing";
     }

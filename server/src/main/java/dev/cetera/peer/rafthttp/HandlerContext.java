@@ -4,11 +4,14 @@ import dev.cetera.heap.HeapPlan;
 import dev.cetera.logs.LogEvent;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.net.ConnectionGate;
+import dev.cetera.node.spi.RestoreMismatch;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
 import io.netty.handler.codec.http.HttpHeaders;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +27,10 @@ final class HandlerContext {
     private static final int MAX_DATABASES = 4;
 
     private final PeerTransport transport;
+
+    /// The last foreign cluster ID that was logged for each member.
+    private final Map<Long, String> explainedClusterIds = new ConcurrentHashMap<>();
+
     private final AtomicLong postedBytes = new AtomicLong();
     private final AtomicInteger activeDownloads = new AtomicInteger();
     private final CompletableFuture<Void> started = new CompletableFuture<>();
@@ -104,9 +111,23 @@ final class HandlerContext {
                                             peerContext.raftReceiver().memberId())
                                     .with("local-member-cluster-id", clusterId)
                                     .with("remote-peer-cluster-id", remoteClusterId));
+            explainMismatch(parseId(name), remoteClusterId, peerContext);
             return new Check.Rejected(PostResponse.CLUSTER_ID_MISMATCH);
         }
         return new Check.Passed();
+    }
+
+    /// Logs the remedy once if the sender is a member of this cluster that has another cluster ID. The sender may be
+    /// etcd, which cannot name it.
+    private void explainMismatch(@Nullable Long senderId, String remoteClusterId, PeerContext peerContext) {
+        if (senderId != null
+                && peer(senderId) != null
+                && !remoteClusterId.equals(explainedClusterIds.put(senderId, remoteClusterId))) {
+            peerContext
+                    .log()
+                    .logMerged("member " + Long.toHexString(senderId) + " has another cluster ID: "
+                            + RestoreMismatch.REMEDY);
+        }
     }
 
     /// Records the sender's URLs, so that this member can respond even if its membership lacks them.

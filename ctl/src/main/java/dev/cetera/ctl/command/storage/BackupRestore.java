@@ -72,7 +72,7 @@ final class BackupRestore {
         session.require(bump >= 0 && bump <= MAX_BUMP, "--bump-revision must be between 0 and " + MAX_BUMP);
         session.require(
                 !flags.isSet("mark-compacted") || (bump > 0) == flags.isTrue("mark-compacted"),
-                "a raised revision is always marked as compacted; --bump-revision=0 turns off both");
+                RestoreFlags.ALWAYS_COMPACTED);
         session.require(unknownTtl.toSeconds() > 0, "--unknown-lease-ttl must be at least 1s");
     }
 
@@ -107,6 +107,7 @@ final class BackupRestore {
             session.warn(
                     "Warning: clients may have seen revisions up to " + highestRevision + "; restart all that watch");
         }
-        return new RestoreDestination.Backend(revision - point.revision(), "/" + result.fingerprint() + "/" + revision);
+        return new RestoreDestination.Backend(
+                bump == 0 ? 0 : revision, "/" + result.fingerprint() + "/" + revision, "");
     }
 }

@@ -5,6 +5,7 @@ import static dev.cetera.golang.GoStrconv.quote;
 import dev.cetera.cluster.BadClusterException;
 import dev.cetera.cluster.InitialCluster;
 import dev.cetera.cluster.Member;
+import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.PeerUrls;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
@@ -25,9 +26,10 @@ import java.util.List;
 record RestoreDestination(Session session, Path dataDirectory, Path walDirectory) {
     /// A backend that is ready for [Restore].
     ///
-    /// @param revisionBump see [Restore]
+    /// @param raisedRevision see [Restore]
     /// @param tokenSuffix appended to the cluster token, which changes the cluster and member IDs
-    record Backend(long revisionBump, String tokenSuffix) {}
+    /// @param contents identifies the data and changes only the cluster ID; empty for etcd's ID
+    record Backend(long raisedRevision, String tokenSuffix, String contents) {}
 
     interface Source {
         /// Writes the file `db` into the directory.
@@ -60,8 +62,12 @@ record RestoreDestination(Session session, Path dataDirectory, Path walDirectory
             directories.create();
             var backend = source.writeTo(directories.snap());
             cluster = bootstrap(session, backend.tokenSuffix);
+            if (!backend.contents.isEmpty()) {
+                cluster = new InitialCluster.Resolved(
+                        MemberId.restoredClusterId(cluster.clusterId(), backend.contents), cluster.members());
+            }
             long localId = memberId(cluster, session.flags().text("name"));
-            new Restore(Disk.real(), directories.snap(), directories.wal(), cluster, localId, backend.revisionBump)
+            new Restore(Disk.real(), directories.snap(), directories.wal(), cluster, localId, backend.raisedRevision)
                     .run();
             directories.publish();
         }

@@ -30,6 +30,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.List;
 
 /// The `snapshot` commands, which save a member's snapshot, inspect it, and restore it as a member of a new cluster,
@@ -52,12 +53,12 @@ public final class SnapshotCommands {
                             RestoreFlags.withCommandFlags(
                                     Flag.number(
                                             "bump-revision",
-                                            0,
-                                            "raise the latest revision by this much; requires --mark-compacted"),
+                                            RestoreFlags.DEFAULT_BUMP,
+                                            "raise the revision by this much; if given, also as 0, the result is etcdutl's, with its cluster ID"),
                                     Flag.bool(
                                             "mark-compacted",
                                             false,
-                                            "mark the raised revision as compacted, so that clients reload their caches"),
+                                            "required beside a --bump-revision above 0; a raised revision is always marked as compacted"),
                                     Flag.number(
                                             "initial-memory-map-size", 0, "ignored; accepted for etcdutl's scripts"),
                                     Flag.bool(
@@ -227,17 +228,17 @@ public final class SnapshotCommands {
     }
 
     private static void restore(Session session) throws CommandException, IOException {
-        var flags = session.flags();
         session.require(session.args().size() == 1, "snapshot restore requires exactly one argument");
-        long bump = flags.number("bump-revision");
-        session.require(bump >= 0, "--bump-revision must not be negative");
-        session.require(
-                (bump > 0) == flags.isTrue("mark-compacted"), "--mark-compacted required if --revision-bump > 0");
-        var destination = RestoreDestination.of(session);
-        destination.restore(snapDirectory -> {
+        var bump = RevisionBump.of(session);
+        var report = new ArrayList<String>();
+        RestoreDestination.of(session).restore(snapDirectory -> {
             copy(session, snapDirectory);
-            return new RestoreDestination.Backend(bump, "");
+            var plan = bump.plan(snapDirectory);
+            report.addAll(plan.report());
+            return plan.backend();
         });
+        // As with etcdutl, standard output stays empty.
+        report.forEach(session::warn);
     }
 
     private static void copy(Session session, Path snapDirectory) throws CommandException, IOException {
