@@ -16,24 +16,23 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/// Where `watch` continues after its cluster was replaced.
+/// How `watch` ends after its cluster was replaced.
 class WatchCommandTest {
     @ParameterizedTest
-    @CsvSource({"15, 11", "5, 6"})
-    void watchWithoutEventsContinuesAtItsRevisionUnlessTheStoreIsBehind(long newRevision, long expectedStart)
-            throws IOException {
+    @ValueSource(longs = {5, 15, 1_000_000_005})
+    void watchEndsWithAnErrorInsteadOfResumingInAnotherHistory(long newRevision) throws IOException {
         var cluster = new ReplacedCluster(newRevision);
         var server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .addService(cluster)
                 .build()
                 .start();
         try {
-            assertThat(runCtl("watch", "k", "--endpoints=127.0.0.1:" + server.getPort())
-                            .err())
-                    .contains("restored or replaced");
-            assertThat(cluster.startRevisions).containsExactly(0L, 11L, expectedStart);
+            var result = runCtl("watch", "k", "--endpoints=127.0.0.1:" + server.getPort());
+            assertThat(result.code()).isEqualTo(5);
+            assertThat(result.err()).startsWith("Error: ").contains("restored or replaced", "read the keys again");
+            assertThat(cluster.startRevisions).containsExactly(0L, 11L);
         } finally {
             server.shutdownNow();
         }

@@ -99,7 +99,8 @@ public final class WatchCommand {
                 if (!e.isReported()) {
                     session.warn("Error: " + e.getMessage());
                 }
-                // As in etcdctl, a failed exec command terminates the process.
+                // As in etcdctl, a failed exec command terminates the process. So does a restore, which ends all
+                // watches.
                 Runtime.getRuntime().halt(e.exitCode().code());
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -114,20 +115,14 @@ public final class WatchCommand {
     private static void runWatch(
             Session session, Client client, WatchArguments arguments, AtomicInteger progressRequests)
             throws CommandException, InterruptedException {
-        var option = arguments.option().withProgress();
-        try {
-            while (true) {
-                int earlierRequests = progressRequests.get();
-                var batches = client.watch().open(arguments.keys(), option);
-                try (batches) {
-                    printBatches(session, batches, arguments, progressRequests, earlierRequests);
-                    return;
-                } catch (HistoryChangedException e) {
-                    // etcdctl does not notice, and goes on.
-                    session.warn(e.text());
-                    option = option.withStartRevision(Math.min(batches.resumeRevision(), e.compactRevision() + 1));
-                }
-            }
+        int earlierRequests = progressRequests.get();
+        try (var batches =
+                client.watch().open(arguments.keys(), arguments.option().withProgress())) {
+            printBatches(session, batches, arguments, progressRequests, earlierRequests);
+        } catch (HistoryChangedException e) {
+            // etcdctl does not notice, and goes on. No event reports the writes that a restore has undone.
+            throw new CommandException(
+                    ExitCode.INTERRUPTED, e.text() + "; the watch may have missed changes, so read the keys again");
         } catch (ClosedException e) {
             // The program is exiting for another reason, which is reported separately.
             return;
