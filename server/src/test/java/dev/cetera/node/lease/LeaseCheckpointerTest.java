@@ -13,6 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Lease checkpoints across changes of leader and restarts.
 class LeaseCheckpointerTest {
@@ -122,6 +123,20 @@ class LeaseCheckpointerTest {
             advanceOneInterval(cluster);
             restart(cluster, gates);
             assertThat(remainingTtl(cluster)).isCloseTo(expected, within(10L));
+        }
+    }
+
+    /// etcd without the gate never clears a checkpoint, so it would confirm renewals that it does not keep.
+    @ParameterizedTest
+    @ValueSource(strings = {"3.3", "3.4", "3.5", "3.6", "3.7"})
+    void byDefaultNoCheckpointIsWrittenAndARestartRenewsTheLease(String release) throws Exception {
+        try (var cluster = clusterWithLease(release, List.of("a"), "")) {
+            long appliedIndex = cluster.leader().state().appliedIndex();
+            advanceOneInterval(cluster);
+            assertThat(remainingTtl(cluster)).isCloseTo(600, within(10L));
+            assertThat(cluster.leader().state().appliedIndex()).isEqualTo(appliedIndex);
+            restart(cluster, "");
+            assertThat(remainingTtl(cluster)).isCloseTo(TTL, within(10L));
         }
     }
 
