@@ -130,9 +130,6 @@ public enum Feature {
     /// `--snapshot-count` defaults to 10,000.
     SMALL_SNAPSHOT_COUNT(since("3.6.0")),
 
-    /// `auto-compaction-mode` defaults to `periodic` in a configuration file too.
-    PERIODIC_COMPACTION_BY_DEFAULT(since("3.6.0")),
-
     /// Failures of the peer transport, such as a peer that stops, are logged as warnings instead of errors.
     PEER_FAILURES_ARE_WARNINGS(since("3.5.0")),
 

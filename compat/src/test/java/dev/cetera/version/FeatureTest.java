@@ -16,7 +16,6 @@ class FeatureTest {
             Map.entry(Feature.JSON_LOG_BY_DEFAULT, "-3.4.0 +3.5.0 +3.7.0"),
             Map.entry(Feature.PRE_VOTE_BY_DEFAULT, "-3.4.0 +3.5.0 +3.7.0"),
             Map.entry(Feature.SMALL_SNAPSHOT_COUNT, "-3.5.0 +3.6.0 +3.7.0"),
-            Map.entry(Feature.PERIODIC_COMPACTION_BY_DEFAULT, "-3.5.0 +3.6.0 +3.7.0"),
             Map.entry(Feature.PEER_FAILURES_ARE_WARNINGS, "-3.4.0 +3.5.0 +3.7.0"),
             Map.entry(Feature.SAVED_TO_DISK_MESSAGE, "-3.5.0 +3.6.0 +3.7.0"),
             Map.entry(Feature.V2_API, "+3.3.27 +3.5.33 -3.6.0 -3.7.1"),

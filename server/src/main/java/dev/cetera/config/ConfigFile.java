@@ -193,9 +193,6 @@ final class ConfigFile {
                 proxyValues.put(key, toFlagText(spec, PROXY_STRUCT, key, entry.getValue()));
             }
         }
-        if (fields.get(RETENTION_KEY) instanceof Value.Numeric) {
-            flagValues.putIfAbsent("auto-compaction-mode", "periodic");
-        }
         setUrls(flagValues);
         setGates(flagValues.remove(FeatureGate.FLAG));
         for (var name : List.of("initial-cluster-release", "auto-upgrade-release", "v2-deprecation")) {

@@ -54,14 +54,6 @@ final class FlagValidator {
         }
         checkLogOutput(flags.get(MemberSetting.LOG_OUTPUT));
         var _ = retention(flags);
-        if (!retentionWithoutMode(flags).equals(Retention.ALL)) {
-            notes.add(
-                    new Note(
-                            Level.WARNING,
-                            "etcdmain",
-                            "auto-compaction-retention is set without auto-compaction-mode: nothing will be"
-                                    + " compacted unless the cluster's release is 3.6 or later; add auto-compaction-mode: periodic"));
-        }
     }
 
     static String defaultDataDir(String name) {
@@ -233,21 +225,21 @@ final class FlagValidator {
     }
 
     /// A plain number counts hours or revisions. Anything else is a duration, whose nanoseconds count revisions in
-    /// revision mode. A configuration file can leave the mode empty: a duration is then a period, and for a plain
-    /// number see [#retentionWithoutMode].
+    /// revision mode. A configuration file can leave the mode empty, which means periodic. etcd before 3.6 then
+    /// ignores a plain number, and its store grows to the quota.
     static Retention retention(Flags flags) throws FatalConfigException {
         var mode = flags.get(MemberSetting.AUTO_COMPACTION_MODE);
         var text = flags.get(MemberSetting.AUTO_COMPACTION_RETENTION);
         var number = FlagValues.parseDecimal(text);
         long value;
         if (text.isEmpty() || (number.isPresent() && number.getAsLong() >= 0)) {
-            value = text.isEmpty() || mode.isEmpty() ? 0 : number.orElse(0);
-            if (mode.equals(PERIODIC)) {
-                if (value > MAX_HOURS) {
+            value = number.orElse(0);
+            if (!mode.equals(REVISION)) {
+                if (value > MAX_HOURS && mode.equals(PERIODIC)) {
                     throw new FatalConfigException("--auto-compaction-retention=" + text
                             + " is too long, expected at most " + MAX_HOURS + " hours");
                 }
-                value = TimeUnit.HOURS.toNanos(value);
+                value = TimeUnit.HOURS.toNanos(Math.min(value, MAX_HOURS));
             }
         } else {
             try {
@@ -265,16 +257,6 @@ final class FlagValidator {
             return Retention.ALL;
         }
         return mode.equals(REVISION) ? new Retention.Revisions(value) : new Retention.Period(value);
-    }
-
-    /// Returns the retention that etcd 3.6 and later use for a plain number without a mode. Earlier releases ignore
-    /// that number.
-    static Retention retentionWithoutMode(Flags flags) {
-        long hours = FlagValues.parseDecimal(flags.get(MemberSetting.AUTO_COMPACTION_RETENTION))
-                .orElse(0);
-        return hours > 0 && flags.get(MemberSetting.AUTO_COMPACTION_MODE).isEmpty()
-                ? new Retention.Period(TimeUnit.HOURS.toNanos(Math.min(hours, MAX_HOURS)))
-                : Retention.ALL;
     }
 
     private void rejectUnsupported() throws FatalConfigException {

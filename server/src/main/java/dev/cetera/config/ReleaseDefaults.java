@@ -23,13 +23,6 @@ public record ReleaseDefaults(Settings settings, Version release) {
                 : configured;
     }
 
-    public Retention retention(Retention configured) {
-        return configured.equals(Retention.ALL)
-                        && usesDefaultOf(Feature.PERIODIC_COMPACTION_BY_DEFAULT, MemberSetting.AUTO_COMPACTION_MODE)
-                ? settings.retentionWithoutMode
-                : configured;
-    }
-
     /// Returns the duration above which a unary RPC is logged, or [Long#MAX_VALUE] if none is logged.
     public long slowCallNanos() {
         var flag = MemberSetting.WARNING_UNARY_REQUEST_DURATION;

@@ -26,11 +26,8 @@ public final class Settings {
     private final Map<String, Entry> entries;
     /// Whether each flag was given, including the flags that are not settings.
     private final Map<String, Boolean> isSetByFlag;
-    /// See [FlagValidator#retentionWithoutMode].
-    final Retention retentionWithoutMode;
 
-    private Settings(Map<String, Entry> entries, Map<String, Boolean> isSetByFlag, Retention retentionWithoutMode) {
-        this.retentionWithoutMode = retentionWithoutMode;
+    private Settings(Map<String, Entry> entries, Map<String, Boolean> isSetByFlag) {
         this.entries = entries;
         this.isSetByFlag = isSetByFlag;
     }
@@ -44,12 +41,7 @@ public final class Settings {
                 entries.put(spec.name(), new Entry(spec, flags.get(new Setting<>(spec.name()))));
             }
         }
-        return new Settings(
-                entries,
-                isSetByFlag,
-                flags.isSet(MemberSetting.AUTO_COMPACTION_RETENTION)
-                        ? FlagValidator.retentionWithoutMode(flags)
-                        : Retention.ALL);
+        return new Settings(entries, isSetByFlag);
     }
 
     /// Returns a copy with one setting changed.
@@ -62,7 +54,7 @@ public final class Settings {
         newEntries.put(spec.name(), parse(spec, value));
         var newIsSetByFlag = new TreeMap<>(isSetByFlag);
         newIsSetByFlag.put(spec.name(), true);
-        var changed = new Settings(newEntries, newIsSetByFlag, retentionWithoutMode);
+        var changed = new Settings(newEntries, newIsSetByFlag);
         if (spec.name().equals(MemberSetting.LEADER_PRIORITY.name())) {
             FlagValidator.requireValidLeaderPriority(changed.get(MemberSetting.LEADER_PRIORITY));
         }

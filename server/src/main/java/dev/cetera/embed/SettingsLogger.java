@@ -78,7 +78,7 @@ final class SettingsLogger {
         var settings = config.settings();
         var defaults = new ReleaseDefaults(settings, release);
         var clustering = config.clustering();
-        var retention = defaults.retention(config.retention());
+        var retention = config.retention();
         var raft = config.raft();
         var addresses = config.addresses();
         var web = config.web();

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -299,8 +300,15 @@ final class ConfigFileTest {
     }
 
     @Test
-    void numericRetentionWithoutModeDisablesCompaction() throws IOException {
-        assertThat(config("auto-compaction-retention: \"24\"\n").retention()).isEqualTo(Retention.ALL);
+    void numericRetentionWithoutModeCountsHours() throws IOException {
+        for (var value : List.of("'24'", "24", "24h", "'24'\nauto-compaction-mode: ''")) {
+            assertThat(config("auto-compaction-retention: " + value).retention())
+                    .as(value)
+                    .isEqualTo(new Retention.Period(TimeUnit.HOURS.toNanos(24)));
+        }
+        assertThat(config("auto-compaction-retention: '0'").retention()).isEqualTo(Retention.ALL);
+        // Meant as revisions, and etcd starts with it.
+        assertThat(config("auto-compaction-retention: '100000000'").retention()).isInstanceOf(Retention.Period.class);
         assertThat(config("auto-compaction-retention: \"24\"\nauto-compaction-mode: revision\n")
                         .retention())
                 .isEqualTo(new Retention.Revisions(24));

@@ -161,15 +161,11 @@ final class LaterReleasesTest {
     }
 
     @Test
-    void retentionWithoutModeWarnsAndAppliesFromRelease36() throws IOException {
-        var run = readFile("auto-compaction-retention: '6'");
-        var config = run.config();
-        var sixHours = new Retention.Period(Duration.ofHours(6).toNanos());
-        assertThat(run.notes()).extracting(Note::text).anyMatch(text -> text.contains("nothing will be compacted"));
-        assertThat(defaultsAt("3.5.0", config).retention(config.retention())).isEqualTo(Retention.ALL);
-        assertThat(defaultsAt("3.6.0", config).retention(config.retention())).isEqualTo(sixHours);
-        assertThat(readFile("auto-compaction-retention: 6h").config().retention())
-                .isEqualTo(sixHours);
+    void retentionWithoutModeAppliesBeforeRelease36Too() throws IOException {
+        var config = readFile("auto-compaction-retention: '6'\ninitial-cluster-release: '3.5'")
+                .config();
+        assertThat(config.retention())
+                .isEqualTo(new Retention.Period(Duration.ofHours(6).toNanos()));
     }
 
     @ParameterizedTest

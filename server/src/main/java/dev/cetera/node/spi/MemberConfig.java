@@ -66,15 +66,14 @@ public record MemberConfig(
     }
 
     public MemberConfig withClustering(Clustering newClustering) {
-        return with(snapshotCount, newClustering, retention, settings);
+        return with(snapshotCount, newClustering, settings);
     }
 
     public MemberConfig withSettings(Settings newSettings) {
-        return with(snapshotCount, clustering, retention, newSettings);
+        return with(snapshotCount, clustering, newSettings);
     }
 
-    private MemberConfig with(
-            long newSnapshotCount, Clustering newClustering, Retention newRetention, Settings newSettings) {
+    private MemberConfig with(long newSnapshotCount, Clustering newClustering, Settings newSettings) {
         return new MemberConfig(
                 name,
                 dataDir,
@@ -92,7 +91,7 @@ public record MemberConfig(
                 quotaBytes,
                 maxRequestBytes,
                 newClustering,
-                newRetention,
+                retention,
                 shrinking,
                 newSettings);
     }
@@ -119,7 +118,6 @@ public record MemberConfig(
         return with(
                 defaults.snapshotCount(snapshotCount),
                 clustering.withPreVote(defaults.preVote(clustering.preVote())),
-                defaults.retention(retention),
                 settings);
     }
 
