@@ -17,6 +17,10 @@ import java.util.Optional;
 /// order.
 public final class PriorityQueue {
     private static final int MAX_PRIORITY = 65535;
+    private static final int SEQUENCE_DIGITS = 16;
+
+    /// Ends a key that no Go producer writes. Go reads only the digits, and the key sorts before the next number.
+    private static final String UNMARKED_SUFFIX = "+";
 
     private final Client client;
     private final Key prefix;
@@ -39,28 +43,33 @@ public final class PriorityQueue {
             var lastItem = client.kv().get(KeyRange.prefix(priorityPrefix), GetOption.lastBy(SortTarget.KEY));
             long sequence = lastItem.first()
                     .map(kv -> Long.parseLong(
-                                    kv.key().without(priorityPrefix.length()).string())
+                                    kv.key().without(priorityPrefix.length()).string(), 0, SEQUENCE_DIGITS, 10)
                             + 1)
                     .orElse(0L);
             var key = priorityPrefix.plus("%016d".formatted(sequence));
-            if (insert(Op.put(key, value), priority)) {
+            if (insert(key, value, priority)) {
                 return;
             }
         }
     }
 
-    /// Also puts the priority's marker, which is outside the queue's prefix, if the user may. Go's producers detect
-    /// a concurrent item only by that key, and would overwrite it.
-    private boolean insert(Op.Put item, int priority) {
-        var ifMissing = Txn.when(Compare.missing(item.key()));
+    /// Also puts the priority's marker, because Go's producers detect a concurrent item only by that key, and would
+    /// overwrite it. The marker is outside the queue's prefix. If the user may not write it, the item gets a key
+    /// that they cannot overwrite.
+    private boolean insert(Key key, Value value, int priority) {
         var marker = Op.put(Key.of("__").plus(prefix).plus("%05d".formatted(priority)), Value.EMPTY);
         try {
-            return client.kv().commit(ifMissing.then(marker, item)).succeeded();
+            return client.kv()
+                    .commit(Txn.when(Compare.missing(key)).then(marker, Op.put(key, value)))
+                    .succeeded();
         } catch (RefusedException e) {
             if (!e.is(Refusal.PERMISSION_DENIED)) {
                 throw e;
             }
-            return client.kv().commit(ifMissing.then(item)).succeeded();
+            var unmarked = key.plus(UNMARKED_SUFFIX);
+            return client.kv()
+                    .commit(Txn.when(Compare.missing(unmarked)).then(Op.put(unmarked, value)))
+                    .succeeded();
         }
     }
 

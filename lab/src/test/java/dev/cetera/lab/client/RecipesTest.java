@@ -30,6 +30,7 @@ import dev.cetera.testkit.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
@@ -39,6 +40,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// The client's locks, elections, barriers, queues and STM, against one Cetera member.
@@ -443,7 +445,7 @@ class RecipesTest extends SharedMemberFixture {
     }
 
     @Test
-    void priorityQueueNeedsPermissionOnlyForItsPrefix() throws Exception {
+    void priorityQueueNeedsPermissionOnlyForItsPrefixAndNoGoProducerOverwritesItsItems() throws Exception {
         var etcd = scope.closing(Member.create(scope.directory(), "auth")).start(Program.etcd("3.7"));
         var anonymous = scope.closing(Client.connect(etcd.endpoint()));
         var auth = anonymous.auth();
@@ -455,8 +457,20 @@ class RecipesTest extends SharedMemberFixture {
         auth.grantPermission("producer", new Auth.Permission(Auth.Access.READ_WRITE, KeyRange.prefix("p/")));
         auth.enable();
         var queue = new PriorityQueue(scope.closing(anonymous.as("producer", "secret")), "p");
-        queue.enqueue(Value.of("item"), 1);
-        assertThat(queue.poll()).contains(Value.of("item"));
+        var root = scope.closing(anonymous.as("root", "secret"));
+        long readRevision = root.kv().get(KeyRange.prefix("p/00001")).header().revision();
+
+        queue.enqueue(Value.of("first"), 1);
+        queue.enqueue(Value.of("second"), 1);
+        // The transaction of a Go producer that has read the empty queue.
+        var concurrent = Txn.when(Compare.modRevision(Key.of("__p/00001")).lessThan(readRevision + 1))
+                .then(Op.put("__p/00001", ""), Op.put("p/00001/0000000000000000", "from Go"));
+        assertThat(root.kv().commit(concurrent).succeeded()).isTrue();
+        new PriorityQueue(root, "p").enqueue(Value.of("third"), 1);
+
+        assertThat(Stream.generate(queue::poll).takeWhile(Optional::isPresent).flatMap(Optional::stream))
+                .extracting(Value::string)
+                .containsExactly("from Go", "first", "second", "third");
     }
 
     @Test

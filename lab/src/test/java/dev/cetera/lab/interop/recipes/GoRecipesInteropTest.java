@@ -226,6 +226,16 @@ class GoRecipesInteropTest {
                 }));
     }
 
+    @Test
+    void goContinuesAfterTheItemOfAProducerThatMayNotWriteTheMarker() throws Exception {
+        try (var contest = new Contest(etcd, recipes(etcd, true), recipes(etcd, false))) {
+            contest.client.kv().put(Contest.OBJECT + "/00001/0000000000000007+", "1-first");
+            contest.run(0, "priority-enqueue", "1-second");
+            assertThat(contest.call(0, "priority-dequeue")).isEqualTo("1-first");
+            assertThat(contest.call(0, "priority-dequeue")).isEqualTo("1-second");
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"", "priority-"})
     void queueDeliversEachOfConcurrentItemsOnce(String kind) throws Exception {
