@@ -1,5 +1,6 @@
 package dev.cetera.client;
 
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /// A handle to a lease that the client is keeping alive.
@@ -13,6 +14,11 @@ public interface KeepAlive extends AutoCloseable {
     /// Returns whether half of the TTL has passed without a renewal, according to the local clock.
     default boolean isAtRisk() {
         return !isAlive();
+    }
+
+    /// Returns how long [#isAlive] stays true without another renewal. It is zero if that is unknown.
+    default Duration remaining() {
+        return Duration.ZERO;
     }
 
     /// Returns a future that completes with the cause when the lease is lost, no later than the call of

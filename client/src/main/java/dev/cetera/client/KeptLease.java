@@ -1,6 +1,7 @@
 package dev.cetera.client;
 
 import dev.cetera.client.transport.ReadOnlyFuture;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -114,6 +115,11 @@ final class KeptLease implements KeepAlive {
     @Override
     public boolean isAlive() {
         return !released && remainingNanos(System.nanoTime()) > 0;
+    }
+
+    @Override
+    public Duration remaining() {
+        return Duration.ofNanos(released ? 0 : Math.max(0, remainingNanos(System.nanoTime())));
     }
 
     @Override

@@ -104,8 +104,10 @@ class UnreliableStoreTest {
         for (var expected : List.of(Session.State.RENEWING, Session.State.AT_RISK, Session.State.RENEWING)) {
             assertThat(states.poll(30, TimeUnit.SECONDS)).isEqualTo(expected);
         }
+        assertThat(session.remaining()).isPositive().isLessThan(Duration.ofMillis(8_500 - 2_300));
         client.close();
         Await.await("the loss is reported", TIMEOUT, () -> states.contains(Session.State.LOST));
+        assertThat(session.remaining()).isZero();
     }
 
     @ParameterizedTest

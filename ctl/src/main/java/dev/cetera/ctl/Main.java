@@ -1,6 +1,7 @@
 package dev.cetera.ctl;
 
 import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.ctl.session.ProcessTree;
 import dev.cetera.ctl.session.Signals;
 import dev.cetera.ctl.session.Terminal;
 import dev.cetera.ctl.session.Termination;
@@ -103,6 +104,7 @@ public final class Main {
 
     public static void main(String[] arguments) {
         Signals.restoreDefaultAction();
+        ProcessTree.claimProcess();
         // Library logs appear only with --debug. The commands report failures themselves.
         if (!List.of(arguments).contains("--debug")) {
             GRPC_LOGGER.setLevel(Level.OFF);

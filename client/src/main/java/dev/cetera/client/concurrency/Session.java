@@ -105,6 +105,12 @@ public final class Session implements AutoCloseable {
         return isOwnLeaseAlive() && waiterLeases.areAlive();
     }
 
+    /// Returns how long [#isAlive] stays true without another renewal, for work that needs time to stop. The leases
+    /// last longer by a tenth of their TTL, and by at most 500 ms.
+    public Duration remaining() {
+        return isLossReported.get() ? Duration.ZERO : waiterLeases.remaining(lease.remaining());
+    }
+
     /// Returns the state according to the local clock. A closed session counts as lost.
     public State state() {
         if (!isAlive()) {

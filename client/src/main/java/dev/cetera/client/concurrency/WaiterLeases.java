@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -88,6 +89,11 @@ final class WaiterLeases {
     /// Returns whether all leases in use can be relied on.
     boolean areAlive() {
         return inUse.stream().allMatch(KeepAlive::isAlive);
+    }
+
+    /// Returns the least of `limit` and the remaining times of the leases in use.
+    Duration remaining(Duration limit) {
+        return inUse.stream().map(KeepAlive::remaining).reduce(limit, BinaryOperator.minBy(Duration::compareTo));
     }
 
     long resumptions() {

@@ -15,7 +15,7 @@ import java.util.concurrent.FutureTask;
 /// Runs the child processes of commands. They share this process's output streams, and get its [Inheritance].
 /// Thread-safe.
 public final class Exec {
-    private static final boolean HAS_POSIX_SPAWN = "Linux".equals(System.getProperty("os.name"))
+    static final boolean HAS_POSIX_SPAWN = "Linux".equals(System.getProperty("os.name"))
             && List.of("amd64", "aarch64").contains(System.getProperty("os.arch"));
     private static final Inheritance INHERITANCE = Inheritance.ofThisProcess();
 
@@ -29,23 +29,31 @@ public final class Exec {
         static Outcome ofExit(int code) {
             return new Outcome(code, code == 0 ? "" : "exit status " + code);
         }
+
+        /// Returns the outcome of a program that could not be started or awaited.
+        public static Outcome ofError(Exception cause) {
+            return new Outcome(1, String.valueOf(cause.getMessage()));
+        }
     }
+
+    /// A process that has been started.
+    public record Child(long pid, Future<Outcome> outcome) {}
 
     /// Runs a program and waits for it to exit.
     public static Outcome run(Session session, List<String> command, Map<String, String> extraEnvironment)
             throws InterruptedException {
         session.terminal().out().flush();
         try {
-            return start(command, extraEnvironment).get();
+            return start(command, extraEnvironment).outcome().get();
         } catch (IOException | ExecutionException e) {
-            return new Outcome(1, String.valueOf(e.getMessage()));
+            return Outcome.ofError(e);
         }
     }
 
     /// Starts a program with additional variables.
     ///
     /// @throws IOException with Go's message, if it cannot be started
-    public static Future<Outcome> start(List<String> command, Map<String, String> extraEnvironment) throws IOException {
+    public static Child start(List<String> command, Map<String, String> extraEnvironment) throws IOException {
         var file = findProgram(command.getFirst());
         if (command.stream().anyMatch(argument -> argument.contains("\0"))) {
             throw new IOException("fork/exec " + file + ": invalid argument");
@@ -53,7 +61,8 @@ public final class Exec {
         if (!HAS_POSIX_SPAWN) {
             var builder = builder(command).inheritIO().redirectInput(new File("/dev/null"));
             builder.environment().putAll(extraEnvironment);
-            return builder.start().onExit().thenApply(process -> Outcome.ofExit(process.exitValue()));
+            var process = builder.start();
+            return new Child(process.pid(), process.onExit().thenApply(_ -> Outcome.ofExit(process.exitValue())));
         }
         var variables = new TreeMap<>(INHERITANCE.environment());
         variables.putAll(extraEnvironment);
@@ -62,7 +71,7 @@ public final class Exec {
         int pid = PosixSpawn.start(file, command, entries, INHERITANCE.descriptors());
         var outcome = new FutureTask<>(() -> PosixSpawn.await(pid));
         Thread.ofPlatform().name("child").daemon().start(outcome);
-        return outcome;
+        return new Child(pid, outcome);
     }
 
     /// Returns a builder with the user's variables, for a program that needs pipes.

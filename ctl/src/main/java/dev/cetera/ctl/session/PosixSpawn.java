@@ -28,6 +28,11 @@ final class PosixSpawn {
     private static final int ENOEXEC = 8;
     private static final int O_RDONLY = 0;
     private static final int WNOHANG = 1;
+    private static final int WEXITED = 4;
+    private static final int WNOWAIT = 0x0100_0000;
+    private static final int P_ALL = 0;
+    private static final int SI_PID_OFFSET = 16;
+    private static final int PR_SET_CHILD_SUBREAPER = 36;
     private static final int POSIX_SPAWN_SETSIGDEF = 4;
     private static final int POSIX_SPAWN_SETSIGMASK = 8;
 
@@ -116,6 +121,26 @@ final class PosixSpawn {
         call("posix_spawnattr_setsigdefault", attributes, signals);
         call("posix_spawnattr_setflags", attributes, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
         return attributes;
+    }
+
+    /// Sets whether this process becomes the parent of its orphaned descendants.
+    static void adoptOrphans(boolean enabled) {
+        call("prctl", PR_SET_CHILD_SUBREAPER, enabled ? 1 : 0);
+    }
+
+    /// Discards the status of the children that have ended, except the one for which [#await] waits.
+    static void reapChildrenExcept(long awaitedPid) {
+        try (var arena = Arena.ofConfined()) {
+            var info = arena.allocate(STRUCT_BYTES, Long.BYTES);
+            while (true) {
+                call("waitid", P_ALL, 0, info.fill((byte) 0).address(), WEXITED | WNOHANG | WNOWAIT);
+                int pid = info.get(JAVA_INT, SI_PID_OFFSET);
+                if (pid == 0 || pid == awaitedPid) {
+                    return;
+                }
+                call("waitpid", pid, 0, WNOHANG);
+            }
+        }
     }
 
     /// Waits for the end of a process.

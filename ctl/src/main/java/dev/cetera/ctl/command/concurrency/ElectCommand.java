@@ -65,9 +65,11 @@ public final class ElectCommand {
                     .setKey(ByteString.copyFrom(leadership.key().buffer()))
                     .build();
             session.print(KeyPrinter.range(session.awaitIdempotent(KVGrpc.getRangeMethod(), request)));
-            switch (InterruptibleWait.untilSignalOr(leaseSession.lost())) {
-                case SIGNAL -> leadership.resign();
-                case COMPLETED -> throw new CommandException(ExitCode.ERROR, "elect: session expired");
+            try (var monitor = new LossMonitor(leaseSession, leadership.key())) {
+                switch (InterruptibleWait.untilSignalOr(monitor.lost())) {
+                    case SIGNAL -> leadership.resign();
+                    case COMPLETED -> throw new CommandException(ExitCode.ERROR, "elect: session expired");
+                }
             }
         }
     }
