@@ -4,6 +4,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import dev.cetera.ctl.rpc.MemberHttp;
+import dev.cetera.ctl.rpc.V2Listing;
 import dev.cetera.version.Feature;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,11 +12,7 @@ import java.util.List;
 /// Looks for v2 keys, users and roles, which releases from 3.6 on cannot hold. Its v2 requests are local reads, so they
 /// add no v2 entry to the WAL. Stateless.
 final class V2Check {
-    private static final int OK = 200;
     private static final int UNAUTHORIZED = 401;
-
-    /// Marks the 401 that Cetera returns while only v3 auth is enabled, which does not imply that v2 users exist.
-    private static final String CLOSED_BY_V3_AUTH = "v3 auth is enabled";
 
     private V2Check() {}
 
@@ -25,13 +22,11 @@ final class V2Check {
             return;
         }
         for (var member : members) {
-            var keys = http.get(member.endpoint(), "/v2/keys/");
-            if (keys.status() == OK
-                    || (keys.status() == UNAUTHORIZED && !keys.body().contains(CLOSED_BY_V3_AUTH))) {
+            var listing = V2Listing.of(http, member.endpoint());
+            if (listing.isServed()) {
                 var users = http.get(member.endpoint(), "/v2/auth/users");
                 var roles = http.get(member.endpoint(), "/v2/auth/roles");
-                // The listing may be truncated, so it is not parsed.
-                boolean hasKeys = keys.body().contains("\"nodes\":[{");
+                boolean hasKeys = listing == V2Listing.HAS_KEYS;
                 boolean hasAuth = users.status() == UNAUTHORIZED
                         || (users.json().get("users") instanceof JsonArray userList && !userList.isEmpty())
                         || hasCustomRole(roles.json());

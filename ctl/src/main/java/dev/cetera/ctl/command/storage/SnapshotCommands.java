@@ -89,27 +89,30 @@ public final class SnapshotCommands {
     private static void save(Session session) throws CommandException, IOException {
         session.require(session.args().size() == 1, "snapshot save expects one argument");
         var encryption = StoreFlags.encryption(session);
+        var v2Keys = new V2KeysWarning(session);
         var version = encryption.isEnabled() || ObjectStore.isRemote(session.arg(0))
-                ? saveToStore(session, encryption)
-                : saveToFile(session);
+                ? saveToStore(session, encryption, v2Keys)
+                : saveToFile(session, v2Keys);
         session.println("Snapshot saved at " + session.arg(0));
         if (!version.isEmpty() && session.has(Feature.CTL_STORAGE_COLUMNS)) {
             session.println("Server version " + version);
         }
+        v2Keys.print();
     }
 
     /// Returns the storage version, as does [#saveToFile].
-    private static String saveToStore(Session session, Encryption encryption) throws CommandException, IOException {
+    private static String saveToStore(Session session, Encryption encryption, V2KeysWarning v2Keys)
+            throws CommandException, IOException {
         var destination = StoredSnapshot.of(session);
         try (var snapshot = maintenance(session).snapshot()) {
-            destination.save(snapshot, encryption);
+            destination.save(snapshot, encryption, v2Keys);
             return snapshot.storageVersion();
         } catch (EtcdException e) {
             throw new CommandException(ExitCode.INTERRUPTED, RpcException.goMessage(e));
         }
     }
 
-    private static String saveToFile(Session session) throws CommandException, IOException {
+    private static String saveToFile(Session session, V2KeysWarning v2Keys) throws CommandException, IOException {
         var path = Path.of(session.arg(0));
         var partFile = Path.of(session.arg(0) + ".part");
         FileChannel out;
@@ -124,7 +127,7 @@ public final class SnapshotCommands {
         }
         String version;
         try (out) {
-            version = receive(session, out);
+            version = receive(session, out, v2Keys);
         } catch (EtcdException | IOException | CommandException e) {
             Files.deleteIfExists(partFile);
             throw switch (e) {
@@ -155,12 +158,14 @@ public final class SnapshotCommands {
     }
 
     /// Returns the storage version that the member reports; empty for none.
-    private static String receive(Session session, FileChannel out) throws CommandException, IOException {
+    private static String receive(Session session, FileChannel out, V2KeysWarning v2Keys)
+            throws CommandException, IOException {
         try (var snapshot = maintenance(session).snapshot()) {
             var stream = new SnapshotStream(snapshot);
             var chunk = new byte[CHUNK_BYTES];
             int count = stream.read(chunk);
             session.log("clientv3: opened snapshot stream; downloading");
+            v2Keys.ask(snapshot);
             try (var progress = session.progress(
                     ProgressBar.Visibility.DELAYED, Math.max(1, count + snapshot.remaining()), GoHumanize::bytes)) {
                 for (; count >= 0; count = stream.read(chunk)) {

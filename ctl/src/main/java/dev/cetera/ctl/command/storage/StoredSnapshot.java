@@ -42,10 +42,11 @@ record StoredSnapshot(Session session, ObjectStore store, String name) {
     }
 
     /// Stores a member's snapshot. An incomplete one never gets the name.
-    void save(Snapshot snapshot, Encryption encryption) throws IOException {
+    void save(Snapshot snapshot, Encryption encryption, V2KeysWarning v2Keys) throws CommandException, IOException {
         var stream = new SnapshotStream(snapshot);
         int firstByte = stream.read();
         session.log("clientv3: opened snapshot stream; downloading");
+        v2Keys.ask(snapshot);
         store.put(name, snapshot.remaining(), encryption.encrypt(out -> {
             out.write(firstByte);
             var _ = stream.transferTo(out);
