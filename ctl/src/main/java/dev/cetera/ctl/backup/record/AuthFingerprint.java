@@ -33,10 +33,10 @@ import org.jspecify.annotations.Nullable;
 /// Polls a number that changes with a cluster's users, roles and auth status, of which watches report nothing.
 ///
 /// The number is derived from `AuthStatus`. Where that call is missing or unsafe, it is a digest of all users and
-/// roles, which misses changes of passwords and of the status. Go etcd 3.3 and 3.4 lack the call. Later releases serve
-/// it by a raft entry on which members before 3.4.31 crash, so it is unsafe below cluster version 3.5. Confined to one
-/// thread.
-final class AuthFingerprint {
+/// roles and of a [probe][AuthProbe] of the status, which misses changes of passwords. Go etcd 3.3 and 3.4 lack the
+/// call. Later releases serve it by a raft entry on which members before 3.4.31 crash, so it is unsafe below cluster
+/// version 3.5. Confined to one thread.
+final class AuthFingerprint implements AutoCloseable {
     static final long UNKNOWN = -1;
 
     /// The fingerprint of a cluster that never had a user or role, by either method.
@@ -50,6 +50,7 @@ final class AuthFingerprint {
     private final Target target;
     private final MemberConnection member;
     private final RecorderSettings settings;
+    private final AuthProbe probe;
     private boolean statusIsSafe;
     private boolean failing;
     private int calls;
@@ -63,6 +64,7 @@ final class AuthFingerprint {
         this.target = target;
         this.member = member;
         this.settings = settings;
+        this.probe = new AuthProbe(target, settings.timeout());
     }
 
     /// Returns what `AuthStatus` would give for a snapshot, or [#UNKNOWN] if the file is unreadable.
@@ -88,11 +90,16 @@ final class AuthFingerprint {
 
     /// Returns the result of the last poll, and polls first if that is due.
     long pollIfDue() throws InterruptedException {
-        return System.nanoTime() - nextPollNanos >= 0 ? poll() : lastFingerprint;
+        return System.nanoTime() - nextPollNanos >= 0 ? read() : lastFingerprint;
     }
 
     /// Polls now. Returns [#UNKNOWN] if that fails.
     long poll() throws InterruptedException {
+        probe.forget();
+        return read();
+    }
+
+    private long read() throws InterruptedException {
         calls = 0;
         try {
             lastFingerprint = isStatusSafe() ? fromAuthStatus() : fromUsersAndRoles();
@@ -155,6 +162,10 @@ final class AuthFingerprint {
             var request = AuthRoleGetRequest.newBuilder().setRole(name).build();
             add(digest, call(AuthGrpc.getRoleGetMethod(), request).toBuilder().clearHeader());
         }
+        // Auth cannot be enabled without this user.
+        if (users.getUsersList().contains("root") && probe.isEnabled()) {
+            digest.update((byte) 1);
+        }
         return ByteBuffer.wrap(digest.digest()).getLong();
     }
 
@@ -166,5 +177,10 @@ final class AuthFingerprint {
     private <Q, A> A call(MethodDescriptor<Q, A> method, Q request) {
         calls++;
         return member.call(method, request);
+    }
+
+    @Override
+    public void close() {
+        probe.close();
     }
 }

@@ -238,7 +238,7 @@ final class BackgroundTasks implements AutoCloseable {
     @Override
     public void close() {
         threads.forEach(Thread::interrupt);
-        try {
+        try (auth) {
             for (var thread : threads) {
                 thread.join();
             }

@@ -90,8 +90,8 @@ final class Standby {
 
     private Optional<Envelope> awaitViaEndpoint(String endpoint) throws InterruptedException {
         var target = settings.cluster().withEndpoints(List.of(endpoint));
-        try (var member = new MemberConnection(target, settings.timeout())) {
-            var auth = new AuthFingerprint(target, member, settings);
+        try (var member = new MemberConnection(target, settings.timeout());
+                var auth = new AuthFingerprint(target, member, settings)) {
             do {
                 try {
                     if (shouldTakeOver(member, auth)) {
