@@ -10,15 +10,25 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /// The contents of a backup directory, from its file names and segment headers. Reading it takes no lock and is safe
 /// while a recorder runs. Immutable.
 ///
 /// @param location the directory or URL, for messages
 /// @param chains oldest first
-public record Catalog(String location, List<Chain> chains) {
+public record Catalog(String location, List<Chain> chains, List<Marker> markers) {
     public Catalog {
         chains = List.copyOf(chains);
+        markers = List.copyOf(markers);
+    }
+
+    /// Returns the catalog as it would be with a further marker.
+    public Catalog with(Marker marker) {
+        return new Catalog(
+                location,
+                chains,
+                Stream.concat(markers.stream(), Stream.of(marker)).toList());
     }
 
     /// Reads a directory.
@@ -28,7 +38,9 @@ public record Catalog(String location, List<Chain> chains) {
         var chainNumbers = new TreeSet<Integer>();
         var snapshots = new HashMap<Integer, List<BaseSnapshot>>();
         var segments = new HashMap<Integer, List<Segment>>();
+        var markers = new ArrayList<Marker>();
         for (var name : disk.list(directory)) {
+            Marker.parse(name).ifPresent(markers::add);
             var matcher = FileNames.PATTERN.matcher(name);
             if (!matcher.matches()) {
                 continue;
@@ -56,7 +68,7 @@ public record Catalog(String location, List<Chain> chains) {
             addNewSegments(disk, directory, number, log);
             chains.add(new Chain(directory.toString(), number, snapshots.getOrDefault(number, List.of()), log));
         }
-        return new Catalog(directory.toString(), chains);
+        return new Catalog(directory.toString(), chains, markers);
     }
 
     /// Adds the segments that a running recorder created after the directory was listed.

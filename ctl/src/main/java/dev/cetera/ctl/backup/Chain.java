@@ -32,6 +32,21 @@ public record Chain(String location, int number, List<BaseSnapshot> snapshots, L
                 .findFirst();
     }
 
+    /// Returns the oldest revision that the chain has files of. Until some expire, it began there.
+    long firstRevision() {
+        return Math.min(
+                snapshots.isEmpty() ? Long.MAX_VALUE : snapshots.getFirst().revision(),
+                segments.isEmpty() ? Long.MAX_VALUE : segments.getFirst().baseRevision());
+    }
+
+    /// Describes the last state, so that an operator can tell the chain from others.
+    public String describeEnd() {
+        return header().map(SegmentHeader::end)
+                .map(end -> end.liveKeys() + (end.liveKeys() == 1 ? " key" : " keys") + " at revision " + end.revision()
+                        + ", " + Instant.ofEpochMilli(end.completeMillis()))
+                .orElse("revision " + lastRevision());
+    }
+
     /// Returns the last revision that the chain should contain, whether or not its files are intact.
     long lastRevision() {
         return Math.max(

@@ -3,6 +3,8 @@ package dev.cetera.ctl.backup.archive;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.cetera.ctl.backup.BaseSnapshot;
+import dev.cetera.ctl.backup.Catalog;
+import dev.cetera.ctl.backup.Marker;
 import dev.cetera.ctl.backup.Retention;
 import dev.cetera.ctl.backup.store.Encryption;
 import dev.cetera.ctl.backup.store.FileStreams;
@@ -18,7 +20,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -43,6 +44,9 @@ public final class Archive implements Closeable {
 
     /// The snapshots that were old enough when retention last ran.
     private List<SnapshotName> retainedSnapshots = List.of();
+
+    /// The markers before retention last ran.
+    private List<Marker> knownMarkers = List.of();
 
     private Archive(Disk disk, ObjectStore store, Encryption encryption, Spool spool) {
         this.disk = disk;
@@ -195,27 +199,27 @@ public final class Archive implements Closeable {
     /// uploads are checked against them.
     public int expire(Instant cutoff) throws IOException {
         var candidates = oldSnapshots(cutoff);
-        if (candidates.equals(retainedSnapshots)) {
+        var markers = Marker.list(store);
+        if (candidates.equals(retainedSnapshots) && markers.equals(knownMarkers)) {
             return 0; // spares the long listing of the log
         }
-        var catalog = ArchiveCatalog.read(store);
+        var catalog = catalog();
         long newestSequence = catalog.chains().stream()
                 .flatMap(chain -> chain.segments().stream())
                 .mapToLong(segment -> sequence(segment.path()))
                 .max()
                 .orElse(0);
-        var expired = Retention.select(catalog, cutoff, _ -> true);
-        var paths = new ArrayList<>(expired.snapshots());
-        expired.segments().stream()
-                .filter(path -> sequence(path) < newestSequence - 1)
-                .forEach(paths::add);
-        for (var path : paths) {
-            store.delete(path.toString());
-        }
+        var deleted = Retention.apply(
+                store, catalog, cutoff, _ -> true, segment -> sequence(segment.path()) < newestSequence - 1);
         retainedSnapshots = candidates.stream()
-                .filter(name -> !expired.snapshots().contains(Path.of(name.text())))
+                .filter(name -> !deleted.contains(name.text()))
                 .toList();
-        return paths.size();
+        knownMarkers = markers;
+        return deleted.size();
+    }
+
+    public Catalog catalog() throws IOException {
+        return ArchiveCatalog.read(store);
     }
 
     private List<SnapshotName> oldSnapshots(Instant cutoff) throws IOException {

@@ -3,6 +3,7 @@ package dev.cetera.ctl.backup.archive;
 import dev.cetera.ctl.backup.BaseSnapshot;
 import dev.cetera.ctl.backup.Catalog;
 import dev.cetera.ctl.backup.Chain;
+import dev.cetera.ctl.backup.Marker;
 import dev.cetera.ctl.backup.Segment;
 import dev.cetera.ctl.backup.SegmentHeader;
 import dev.cetera.ctl.backup.store.ObjectStore;
@@ -45,7 +46,8 @@ public final class ArchiveCatalog {
                         snapshots.getOrDefault(number, List.of()),
                         segments.getOrDefault(number, List.of()).reversed()))
                 .toList();
-        return new Catalog(store.location(), chains);
+        // Markers last: each is added before the objects that it replaces are deleted.
+        return new Catalog(store.location(), chains, Marker.list(store));
     }
 
     /// Returns the segments of each chain, newest first.

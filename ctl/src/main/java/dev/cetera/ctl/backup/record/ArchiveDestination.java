@@ -2,6 +2,7 @@ package dev.cetera.ctl.backup.record;
 
 import dev.cetera.ctl.backup.BackupException;
 import dev.cetera.ctl.backup.BaseSnapshot;
+import dev.cetera.ctl.backup.Catalog;
 import dev.cetera.ctl.backup.LogWriter;
 import dev.cetera.ctl.backup.archive.Archive;
 import dev.cetera.ctl.backup.archive.ArchiveWriter;
@@ -133,6 +134,11 @@ final class ArchiveDestination implements Destination {
     @Override
     public boolean isAvailable() {
         return failures.get() == 0;
+    }
+
+    @Override
+    public Catalog catalog() throws IOException {
+        return archive.catalog();
     }
 
     @Override

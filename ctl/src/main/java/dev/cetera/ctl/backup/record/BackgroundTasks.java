@@ -39,6 +39,7 @@ final class BackgroundTasks implements AutoCloseable {
     private final MemberConnection member;
     private final int chain;
     private final SnapshotSchedule schedule;
+    private final Reminders reminders;
     private final AuthFingerprint auth;
     private final LeaseLookups leases;
     private final RecorderMetrics metrics;
@@ -60,6 +61,7 @@ final class BackgroundTasks implements AutoCloseable {
             MemberConnection member,
             int chain,
             SnapshotSchedule schedule,
+            Reminders reminders,
             LeaseLookups leases,
             RecorderMetrics metrics) {
         this.settings = settings;
@@ -68,6 +70,7 @@ final class BackgroundTasks implements AutoCloseable {
         this.member = member;
         this.chain = chain;
         this.schedule = schedule;
+        this.reminders = reminders;
         this.auth = new AuthFingerprint(target, member, settings);
         this.leases = leases;
         this.metrics = metrics;
@@ -118,6 +121,9 @@ final class BackgroundTasks implements AutoCloseable {
 
     private void maintain() throws IOException, InterruptedException {
         boolean available = destination.isAvailable();
+        if (available && !reminders.areLoggedFor(chain)) {
+            reminders.log(chain, destination, target);
+        }
         boolean snapshotTaken = available && System.nanoTime() - snapshotRetryNanos >= 0 && trySnapshot();
         if (System.nanoTime() - lastHashNanos >= settings.hashInterval().toNanos()
                 && metrics.revision() != hashedRevision) {
@@ -126,6 +132,9 @@ final class BackgroundTasks implements AutoCloseable {
         if (snapshotTaken || (available && System.nanoTime() - lastRetentionNanos >= RETENTION_INTERVAL.toNanos())) {
             applyRetention(settings, destination);
             lastRetentionNanos = System.nanoTime();
+        }
+        if (snapshotTaken) {
+            reminders.log(chain, destination, target);
         }
         Thread.sleep(TICK);
     }

@@ -1,6 +1,7 @@
 package dev.cetera.ctl.backup.record;
 
 import dev.cetera.ctl.backup.BaseSnapshot;
+import dev.cetera.ctl.backup.Catalog;
 import dev.cetera.ctl.backup.LogWriter;
 import java.io.Closeable;
 import java.io.IOException;
@@ -45,6 +46,8 @@ interface Destination extends Closeable {
     default boolean isAvailable() {
         return true;
     }
+
+    Catalog catalog() throws IOException;
 
     Optional<SnapshotInfo> newestSnapshot(int chain) throws IOException;
 

@@ -16,8 +16,13 @@ import java.util.function.Consumer;
 /// A backup directory in format 1, in which every commit is durable at once.
 record DirectoryDestination(Disk disk, Path directory, BackupWriter log) implements Destination {
     @Override
+    public Catalog catalog() throws IOException {
+        return Catalog.read(disk, directory);
+    }
+
+    @Override
     public Optional<SnapshotInfo> newestSnapshot(int chain) throws IOException {
-        return Catalog.read(disk, directory).chains().stream()
+        return catalog().chains().stream()
                 .filter(candidate ->
                         candidate.number() == chain && !candidate.snapshots().isEmpty())
                 .map(candidate -> candidate.snapshots().getLast())

@@ -58,6 +58,7 @@ public final class Recorder {
     private final RecorderSettings settings;
     private final RecorderMetrics metrics;
     private final SnapshotSchedule schedule;
+    private final Reminders reminders;
     private final LeaseLookups leases = new LeaseLookups();
     private final CountDownLatch stopped = new CountDownLatch(1);
     private boolean everAttached;
@@ -68,6 +69,7 @@ public final class Recorder {
         this.settings = settings;
         this.metrics = metrics;
         this.schedule = new SnapshotSchedule(settings.snapshotInterval());
+        this.reminders = new Reminders(settings);
     }
 
     /// Makes [#run] commit what it has received, and return.
@@ -170,7 +172,7 @@ public final class Recorder {
             boolean reachable = false;
             try (var watch = member.watch(follower.revision(), useFragments);
                     var tasks = new BackgroundTasks(
-                            settings, destination, target, member, chain, schedule, leases, metrics)) {
+                            settings, destination, target, member, chain, schedule, reminders, leases, metrics)) {
                 var cancelReason = receive(watch, follower, tasks, destination);
                 reachable = true;
                 if (!cancelReason.isEmpty()) {

@@ -12,6 +12,7 @@ public final class BackupCommands {
             Flag.list("identity", "", "decrypt with the age private keys in this file; - for standard input");
 
     private static final Flag FROM = Flag.text("from", "", "the backup: a directory, or s3://BUCKET/PREFIX");
+    private static final Flag YES = Flag.bool("yes", false, "do not ask for confirmation");
 
     public static final Command<Session> BACKUP = Command.group(
             "backup <subcommand>",
@@ -33,7 +34,7 @@ public final class BackupCommands {
                             Flag.number("spool-limit", 1 << 30, "bytes in the spool at which recording pauses")),
                     Command.<Session>of(
                                     "list --from <backup>",
-                                    "Lists the restorable ranges",
+                                    "Lists the restorable ranges, and the chains that are kept",
                                     session -> BackupList.run(session),
                                     FROM,
                                     IDENTITY)
@@ -51,7 +52,8 @@ public final class BackupCommands {
                             Flag.bool(
                                     "to-latest",
                                     false,
-                                    "check only what restore --to-latest needs, by a trial restore")),
+                                    "check only what restore --to-latest needs, by a trial restore"),
+                            Flag.number("chain", 0, "check only this chain")),
                     Command.of(
                             "restore --from <backup> (--to-revision <revision> | --to-time <time> | --to-latest) [options]",
                             "Creates a member's data directory with the keys of a past moment",
@@ -65,7 +67,7 @@ public final class BackupCommands {
                                             "",
                                             "restore what was received by this RFC 3339 time, such as 2026-01-31T09:30:00Z"),
                                     Flag.bool("to-latest", false, "restore the last revision of the newest chain"),
-                                    Flag.number("chain", 0, "the chain to restore from, if several have the revision"),
+                                    Flag.number("chain", 0, "the chain to restore from, if there is a choice"),
                                     Flag.number(
                                             "bump-revision",
                                             1_000_000_000,
@@ -103,7 +105,16 @@ public final class BackupCommands {
                             Flag.bool(
                                     "allow-skipped", false, "succeed although keys whose lease has ended are skipped"),
                             Flag.bool("dry-run", false, "only show what would be created, changed and deleted"),
-                            Flag.bool("yes", false, "do not ask for confirmation"))));
+                            YES),
+                    Command.of(
+                            "release --from <backup> --chain <chain> [options]",
+                            "Lets a chain expire that is kept because another history follows it",
+                            session -> BackupRelease.run(session),
+                            FROM,
+                            IDENTITY,
+                            Flag.number("chain", 0, "the kept chain"),
+                            Flag.bool("dry-run", false, "only show the plan"),
+                            YES)));
 
     private BackupCommands() {}
 }

@@ -2,6 +2,7 @@ package dev.cetera.ctl.command.storage;
 
 import dev.cetera.ctl.backup.Chain;
 import dev.cetera.ctl.backup.Gap;
+import dev.cetera.ctl.backup.Histories;
 import dev.cetera.ctl.print.JsonPrinter;
 import dev.cetera.ctl.print.Printable;
 import dev.cetera.ctl.print.Table;
@@ -30,6 +31,10 @@ final class BackupList {
 
     static void run(Session session) throws CommandException, IOException {
         var catalog = BackupSource.open(session).catalog();
+        var histories = new Histories(catalog);
+        var keptChains = histories.kept().stream()
+                .map(history -> history.chain().number())
+                .toList();
         var rows = new ArrayList<List<String>>();
         var json = new StringJoiner(",", "[", "]");
         for (var chain : catalog.restorable()) {
@@ -41,7 +46,7 @@ final class BackupList {
             for (var range : chain.ranges()) {
                 var values = fields(chain, range, gap);
                 rows.add(values.stream().map(String::valueOf).toList());
-                json.add(json(values));
+                json.add(json(values, keptChains.contains(chain.number())));
                 gap = "a log segment is damaged or missing";
             }
         }
@@ -57,6 +62,7 @@ final class BackupList {
                 table,
                 json::toString,
                 null));
+        histories.warnings().forEach(text -> session.warn("Warning: " + text));
     }
 
     private static List<Object> fields(Chain chain, Chain.Range range, String gap) {
@@ -73,12 +79,15 @@ final class BackupList {
                 gap);
     }
 
-    private static String json(List<Object> values) {
+    private static String json(List<Object> values, boolean kept) {
         var json = new JsonPrinter().open();
         for (int i = 0; i < values.size(); i++) {
             var _ = values.get(i) instanceof String text
                     ? json.name(RANGE_JSON_NAMES.get(i)).text(text)
                     : json.name(RANGE_JSON_NAMES.get(i)).raw(values.get(i));
+        }
+        if (kept) {
+            var _ = json.name("kept").raw(true);
         }
         return json.close().toString();
     }

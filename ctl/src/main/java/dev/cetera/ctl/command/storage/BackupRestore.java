@@ -4,6 +4,7 @@ import static dev.cetera.ctl.command.storage.BackupVerify.pluralize;
 
 import dev.cetera.ctl.backup.BackupException;
 import dev.cetera.ctl.backup.DamagedLogException;
+import dev.cetera.ctl.backup.Histories;
 import dev.cetera.ctl.backup.Replay;
 import dev.cetera.ctl.backup.RestorePoint;
 import dev.cetera.ctl.session.CommandException;
@@ -49,6 +50,9 @@ final class BackupRestore {
         var _ = InterruptibleWait.interruptibly(() -> {
             try {
                 var point = restoreTarget.resolve(source.disk(), source.catalog());
+                if (restoreTarget.isNewest()) {
+                    new Histories(source.catalog()).warnings().forEach(text -> session.warn("Warning: " + text));
+                }
                 destination.restore(snapDirectory -> replay(source, point, snapDirectory));
                 return point;
             } catch (DamagedLogException e) {

@@ -6,13 +6,13 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.ctl.backup.BackupException;
+import dev.cetera.ctl.backup.Histories;
 import dev.cetera.ctl.backup.Replay;
 import dev.cetera.ctl.backup.SegmentHeader;
 import dev.cetera.ctl.backup.revert.LivePrefix;
 import dev.cetera.ctl.backup.revert.RevertPlan;
 import dev.cetera.ctl.backup.revert.Reverter;
 import dev.cetera.ctl.backup.revert.Step;
-import dev.cetera.ctl.print.Format;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
@@ -20,7 +20,6 @@ import dev.cetera.ctl.session.Session;
 import dev.cetera.golang.GoStrconv;
 import java.io.IOException;
 import java.util.Locale;
-import java.util.Set;
 
 /// The `backup revert` command: it plans, shows the plan, asks, and applies. Confined to the thread that runs it.
 final class BackupRevert {
@@ -48,10 +47,7 @@ final class BackupRevert {
         session.require(
                 flags.isSet("from") || (restoreTarget.time() == null && restoreTarget.chain() == 0),
                 "--to-time and --chain require --from; a cluster's own history has only revisions");
-        if (session.format() != Format.SIMPLE) {
-            throw new CommandException(
-                    ExitCode.BAD_FEATURE, flags.text("write-out") + " not supported as output format");
-        }
+        PlanPrompt.requireSimpleFormat(session);
         try {
             new BackupRevert(session, prefix).revert(restoreTarget);
         } catch (BackupException e) {
@@ -82,7 +78,7 @@ final class BackupRevert {
             }
             long skipped = plan.count(Step.Action.SKIP);
             if (creates + changes + deletes > 0) {
-                confirm();
+                PlanPrompt.confirm(session, "Apply these changes?");
                 skipped += apply(plan);
             }
             if (skipped > 0 && !session.flags().isTrue("allow-skipped")) {
@@ -103,6 +99,11 @@ final class BackupRevert {
         if (recordedClusterId != liveClusterId) {
             session.warn("Warning: the backup is of cluster " + Long.toHexString(recordedClusterId)
                     + ", and the endpoints belong to cluster " + Long.toHexString(liveClusterId));
+        }
+        // The cluster ID does not show this: an emptied cluster keeps it, and counts the same revisions again.
+        if (!new Histories(source.catalog()).isCurrent(point.chain())) {
+            session.warn("Warning: revision " + point.revision() + " is that of chain "
+                    + point.chain().number() + ", which another history has followed");
         }
         if (point.completeAt() != null) {
             session.println("Changes made after " + point.completeAt() + " may be reverted too.");
@@ -127,19 +128,6 @@ final class BackupRevert {
                         + "; name a backup with --from");
             }
             throw e;
-        }
-    }
-
-    private void confirm() throws CommandException, IOException {
-        if (session.flags().isTrue("yes")) {
-            return;
-        }
-        var out = session.terminal().out();
-        out.print("Apply these changes? [y/N] ");
-        out.flush();
-        if (!Set.of("y", "yes").contains(session.passwords().readWord().toLowerCase(Locale.ROOT))) {
-            out.println();
-            throw new CommandException(ExitCode.ERROR, "not confirmed, so nothing was changed; scripts can use --yes");
         }
     }
 

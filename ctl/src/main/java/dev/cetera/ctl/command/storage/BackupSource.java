@@ -17,7 +17,7 @@ import java.nio.file.Path;
 /// The backup that `--from` names, as of the time it was opened. Confined to the thread that runs the command.
 ///
 /// @param disk opens the files of the catalog
-record BackupSource(Disk disk, Catalog catalog) {
+record BackupSource(ObjectStore store, Disk disk, Catalog catalog) {
     /// Opens the backup, which must have a restorable chain.
     static BackupSource open(Session session) throws CommandException, IOException {
         return open(session, StoreFlags.decryption(session));
@@ -48,15 +48,15 @@ record BackupSource(Disk disk, Catalog catalog) {
         var store = StoreFlags.store(session, location);
         boolean isArchive = ArchiveCatalog.existsIn(store);
         if (!remote && !isArchive) {
-            return new BackupSource(Disk.real(), Catalog.read(Disk.real(), Path.of(location)));
+            return new BackupSource(store, Disk.real(), Catalog.read(Disk.real(), Path.of(location)));
         }
         var scratch = session.terminal().temporaryDirectory().toAbsolutePath();
         var cache = StoreFlags.closeWithSession(session, new ObjectCache(Disk.real(), store, decryption, scratch));
+        if (isArchive) {
+            return new BackupSource(store, cache, ArchiveCatalog.read(store));
+        }
         // Without an archive, the prefix may hold a copy of a backup directory.
-        var catalog = isArchive
-                ? ArchiveCatalog.read(store)
-                : new Catalog(
-                        store.location(), Catalog.read(cache, ObjectCache.ROOT).chains());
-        return new BackupSource(cache, catalog);
+        var copy = Catalog.read(cache, ObjectCache.ROOT);
+        return new BackupSource(store, cache, new Catalog(store.location(), copy.chains(), copy.markers()));
     }
 }

@@ -1,6 +1,8 @@
 package dev.cetera.ctl.command.storage;
 
 import dev.cetera.ctl.backup.BackupException;
+import dev.cetera.ctl.backup.Chain;
+import dev.cetera.ctl.backup.Histories;
 import dev.cetera.ctl.backup.Verification;
 import dev.cetera.ctl.print.JsonPrinter;
 import dev.cetera.ctl.print.Printable;
@@ -24,11 +26,13 @@ final class BackupVerify {
     private final Session session;
     private final BackupSource source;
     private final Path scratch;
+    private final boolean toLatest;
 
     private BackupVerify(Session session, BackupSource source) {
         this.session = session;
         this.source = source;
         this.scratch = session.terminal().temporaryDirectory();
+        this.toLatest = session.flags().isTrue("to-latest");
     }
 
     /// Verifies the backup, and starts over if a running recorder deletes expired files concurrently.
@@ -51,9 +55,27 @@ final class BackupVerify {
     }
 
     private void verify(Instant listingTime) throws CommandException, IOException {
-        var results = session.flags().isTrue("to-latest") ? new ArrayList<Verification.Result>() : verifyOlderChains();
-        var newest = verifyNewestChain();
-        results.add(ageProblem(listingTime).map(newest::withProblem).orElse(newest));
+        var catalog = source.catalog();
+        var target = RestoreTarget.latest(session.flags().number("chain"));
+        List<Chain> restorable;
+        try {
+            restorable = target.candidates(catalog);
+        } catch (BackupException e) {
+            throw new CommandException(ExitCode.INVALID_INPUT, e.getMessage());
+        }
+        var doubt = new Histories(catalog).doubtAboutLatest().filter(_ -> target.isNewest());
+        if (doubt.isPresent()) {
+            if (toLatest) {
+                throw new CommandException(ExitCode.INVALID_INPUT, doubt.get());
+            }
+            warn("--to-latest is refused: " + doubt.get());
+        }
+        var chains = target.isNewest() ? catalog.chains() : restorable;
+        var results = toLatest ? new ArrayList<Verification.Result>() : verifyOlderChains(chains);
+        var newest = verifyNewestChain(chains.getLast());
+        results.add(ageProblem(restorable.getLast(), listingTime)
+                .map(newest::withProblem)
+                .orElse(newest));
 
         var lines = new ArrayList<String>();
         var json = new StringJoiner(",", "[", "]");
@@ -71,8 +93,7 @@ final class BackupVerify {
     }
 
     /// A later chain has replaced each of these, so one without a snapshot is only a warning.
-    private List<Verification.Result> verifyOlderChains() throws IOException {
-        var chains = source.catalog().chains();
+    private List<Verification.Result> verifyOlderChains(List<Chain> chains) throws IOException {
         var results = new ArrayList<Verification.Result>();
         for (var chain : chains.subList(0, chains.size() - 1)) {
             if (chain.snapshots().isEmpty()) {
@@ -84,12 +105,11 @@ final class BackupVerify {
         return results;
     }
 
-    private Verification.Result verifyNewestChain() throws IOException {
-        var chain = source.catalog().chains().getLast();
+    private Verification.Result verifyNewestChain(Chain chain) throws IOException {
         if (chain.snapshots().isEmpty()) {
             return Verification.Result.failed(chain, chain.noSnapshotMessage());
         }
-        return session.flags().isTrue("to-latest")
+        return toLatest
                 ? Verification.ofEnd(source.disk(), chain, scratch, this::warn)
                 : Verification.of(source.disk(), chain, scratch);
     }
@@ -98,10 +118,9 @@ final class BackupVerify {
         session.warn("Warning: " + problem);
     }
 
-    private Optional<String> ageProblem(Instant now) throws BackupException {
+    private Optional<String> ageProblem(Chain chain, Instant now) {
         var maxAge = session.flags().duration("max-age");
-        var lastTime =
-                source.catalog().restorable().getLast().ranges().getLast().lastTime();
+        var lastTime = chain.ranges().getLast().lastTime();
         var age = Duration.between(lastTime, now);
         if (maxAge.isZero() || age.abs().compareTo(maxAge) <= 0) {
             return Optional.empty();

@@ -2,6 +2,8 @@ package dev.cetera.ctl.command.storage;
 
 import dev.cetera.ctl.backup.BackupException;
 import dev.cetera.ctl.backup.Catalog;
+import dev.cetera.ctl.backup.Chain;
+import dev.cetera.ctl.backup.Histories;
 import dev.cetera.ctl.backup.RestorePoint;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
@@ -11,9 +13,10 @@ import java.io.IOException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The past moment that the flags of `backup restore` and `backup revert` select. Immutable.
+/// The past moment that the flags of `backup restore`, `verify` and `revert` select. Immutable.
 ///
 /// @param revision used if `time` is null; 0 for the latest
 /// @param chain 0 for any
@@ -24,7 +27,7 @@ record RestoreTarget(long revision, @Nullable Instant time, long chain) {
             session.require(
                     !flags.isSet("to-revision") && !flags.isSet("to-time"),
                     "--to-latest excludes --to-revision and --to-time");
-            return new RestoreTarget(0, null, flags.number("chain"));
+            return latest(flags.number("chain"));
         }
         session.require(
                 flags.isSet("to-revision") != flags.isSet("to-time"),
@@ -32,6 +35,16 @@ record RestoreTarget(long revision, @Nullable Instant time, long chain) {
                         + (flags.accepts("to-latest") ? ", or --to-latest" : ""));
         session.require(flags.isSet("to-time") || flags.number("to-revision") > 0, "--to-revision must be positive");
         return new RestoreTarget(flags.number("to-revision"), parseTime(session, "to-time"), flags.number("chain"));
+    }
+
+    /// Returns the end of a chain, or for 0 that of the newest.
+    static RestoreTarget latest(long chain) {
+        return new RestoreTarget(0, null, chain);
+    }
+
+    /// Whether the choice of the chain is left to the backup.
+    boolean isNewest() {
+        return time == null && revision == 0 && chain == 0;
     }
 
     /// Returns the time in a flag, or null if the flag is not given.
@@ -47,18 +60,30 @@ record RestoreTarget(long revision, @Nullable Instant time, long chain) {
         }
     }
 
-    RestorePoint resolve(Disk disk, Catalog catalog) throws IOException {
+    /// Returns the restorable chains that `--chain` allows.
+    List<Chain> candidates(Catalog catalog) throws BackupException {
         var chains = catalog.restorable().stream()
                 .filter(candidate -> chain == 0 || candidate.number() == chain)
                 .toList();
         if (chains.isEmpty()) {
             throw new BackupException(catalog.location() + " has no restorable chain " + chain);
         }
-        var newest = catalog.chains().getLast();
-        if (time == null && revision == 0 && chain == 0 && newest.snapshots().isEmpty()) {
-            throw new BackupException(
-                    newest.noSnapshotMessage() + "; to restore the older state before the gap, add --chain "
-                            + chains.getLast().number());
+        return chains;
+    }
+
+    RestorePoint resolve(Disk disk, Catalog catalog) throws IOException {
+        var chains = candidates(catalog);
+        if (isNewest()) {
+            var doubt = new Histories(catalog).doubtAboutLatest();
+            if (doubt.isPresent()) {
+                throw new BackupException(doubt.get());
+            }
+            var newest = catalog.chains().getLast();
+            if (newest.snapshots().isEmpty()) {
+                throw new BackupException(
+                        newest.noSnapshotMessage() + "; to restore the older state before the gap, add --chain "
+                                + chains.getLast().number());
+            }
         }
         if (time != null) {
             return RestorePoint.atTime(disk, chains, time);

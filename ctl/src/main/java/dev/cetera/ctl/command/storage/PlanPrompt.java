@@ -1,0 +1,36 @@
+package dev.cetera.ctl.command.storage;
+
+import dev.cetera.ctl.print.Format;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.ctl.session.Session;
+import java.io.IOException;
+import java.util.Locale;
+import java.util.Set;
+
+/// The steps that the `backup` commands share which show a plan and ask before they apply it.
+final class PlanPrompt {
+    private PlanPrompt() {}
+
+    /// A plan has only the simple output format.
+    static void requireSimpleFormat(Session session) throws CommandException {
+        if (session.format() != Format.SIMPLE) {
+            throw new CommandException(
+                    ExitCode.BAD_FEATURE, session.flags().text("write-out") + " not supported as output format");
+        }
+    }
+
+    /// Returns if the user agrees, or has given `--yes`.
+    static void confirm(Session session, String question) throws CommandException, IOException {
+        if (session.flags().isTrue("yes")) {
+            return;
+        }
+        var out = session.terminal().out();
+        out.print(question + " [y/N] ");
+        out.flush();
+        if (!Set.of("y", "yes").contains(session.passwords().readWord().toLowerCase(Locale.ROOT))) {
+            out.println();
+            throw new CommandException(ExitCode.ERROR, "not confirmed, so nothing was changed; scripts can use --yes");
+        }
+    }
+}
