@@ -258,8 +258,8 @@ final class DiskMember implements NodeFactory.RunningMember {
     }
 
     @Override
-    public CompletableFuture<?> diverged() {
-        return member.diverged();
+    public void onDiverged(Runnable action) {
+        member.engine().state().onDiverged(action);
     }
 
     @Override

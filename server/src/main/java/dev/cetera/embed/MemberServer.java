@@ -147,7 +147,7 @@ final class MemberServer {
         var _ = running.ready().thenRun(listeners::storeCaHistory);
         var _ = running.ready().thenRun(() -> removalMarker().set(isRemovedByNotice));
         // Disconnect clients, because open watches would keep reporting the diverged revisions.
-        var _ = running.diverged().thenRun(clients::disconnect);
+        running.onDiverged(clients::disconnect);
         var _ = running.ready()
                 .thenRun(() -> serve(running, clients, registry, onLogLevelChange))
                 .whenComplete((_, error) -> {

@@ -49,10 +49,8 @@ public interface NodeFactory {
         /// Returns a future that completes when the member can serve clients, or fails if it never will.
         CompletableFuture<Void> ready();
 
-        /// Returns a future that completes if the member is found to have diverged from the majority of its cluster.
-        default CompletableFuture<?> diverged() {
-            return new CompletableFuture<>();
-        }
+        /// Sets the action that runs whenever the member is found to differ from the majority of its cluster.
+        default void onDiverged(Runnable action) {}
 
         /// Transfers leadership if this member is the leader. Called before [#close] while peers are still
         /// reachable, and again in case the member was reelected. Blocks for a bounded time.

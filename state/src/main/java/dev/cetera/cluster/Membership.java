@@ -46,6 +46,11 @@ public record Membership(
         return new ConfState(idsWhere(false), idsWhere(true), List.of(), List.of(), false);
     }
 
+    /// Returns the members that are not learners.
+    public List<Member> voters() {
+        return members.stream().filter(member -> !member.learner()).toList();
+    }
+
     private List<Long> idsWhere(boolean learner) {
         return members.stream()
                 .filter(member -> member.learner() == learner)

@@ -50,7 +50,6 @@ public final class Autopilot {
     private final Observer observer;
     private final JoinRequests joinRequests;
     private final QuotaTask quotaTask;
-    private final HashCheck hashCheck;
     private final HistoryRecorder recorder;
     private final Announcer announcer;
     private final ClaimCollector claimCollector;
@@ -69,12 +68,7 @@ public final class Autopilot {
     ///
     /// @param passwordExecutor checks passwords
     /// @param maintenanceExecutor runs a defragmentation, and writes the history
-    /// @param hashExecutor computes hashes of all keys
-    public Autopilot(
-            Engine engine,
-            BlockingExecutor passwordExecutor,
-            BlockingExecutor maintenanceExecutor,
-            BlockingExecutor hashExecutor) {
+    public Autopilot(Engine engine, BlockingExecutor passwordExecutor, BlockingExecutor maintenanceExecutor) {
         var environment = engine.environment();
         this.state = engine.state();
         this.proposer = engine.proposer();
@@ -88,7 +82,6 @@ public final class Autopilot {
         this.observer = Observer.of(engine, quotaTask::activity, recorder::history);
         this.joinRequests =
                 new JoinRequests(state, engine.consensus(), environment.passwordHasher(), time, passwordExecutor);
-        this.hashCheck = new HashCheck(state, environment.transport(), environment.peers(), time, hashExecutor);
         this.nextRoundNanos = time.nanos();
         this.quorumSeenNanos = nextRoundNanos;
     }
@@ -149,7 +142,6 @@ public final class Autopilot {
         announcer.tick(now, recorder.history());
         if (state.status().leader() != 0) {
             quotaTask.tick();
-            hashCheck.tick(now);
         }
         if (now - nextRoundNanos < 0 || !running.compareAndSet(false, true)) {
             return;

@@ -11,6 +11,7 @@ import dev.cetera.mvcc.Compaction;
 import dev.cetera.node.apply.Applier;
 import dev.cetera.node.apply.Committer;
 import dev.cetera.node.apply.RemovalHandler;
+import dev.cetera.node.integrity.DivergenceVerdict;
 import dev.cetera.node.raft.ConfChangeResult;
 import dev.cetera.node.raft.LinearizableReads;
 import dev.cetera.node.raft.Proposer;
@@ -44,6 +45,7 @@ record ApplyEffects(
         Proposer proposer,
         BackgroundTasks backgroundTasks,
         RemovalHandler removalHandler,
+        DivergenceVerdict verdict,
         Metrics metrics)
         implements Applier.Effects {
     private static final Log LOG = Log.of("etcdserver");
@@ -149,6 +151,7 @@ record ApplyEffects(
 
     @Override
     public void snapshotInstalled(SnapshotMeta meta, @Nullable Compaction unfinishedCompaction) {
+        verdict.onSnapshotInstalled();
         loops.bolt(new Committer.Task.SettleReceivedDatabase(meta.index(), ReceivedDatabases.Disposition.INSTALLED));
         if (unfinishedCompaction != null) {
             compact(unfinishedCompaction, () -> {});

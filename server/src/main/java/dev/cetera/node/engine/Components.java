@@ -13,6 +13,7 @@ import dev.cetera.node.bootstrap.Bootstrap;
 import dev.cetera.node.bootstrap.FormerMembers;
 import dev.cetera.node.failover.Failover;
 import dev.cetera.node.integrity.DivergenceCheck;
+import dev.cetera.node.integrity.DivergenceVerdict;
 import dev.cetera.node.join.SuccessorCheck;
 import dev.cetera.node.raft.InboundMessageFilter;
 import dev.cetera.node.raft.LeaderTransfers;
@@ -63,6 +64,7 @@ final class Components {
     final LeaderTransfers transfers;
     final Consensus consensus;
     final Runnable resumeApplying;
+    final DivergenceVerdict verdict;
     final DivergenceCheck divergenceCheck;
     final MemberState state;
     final RequestIdGenerator requestIds;
@@ -163,6 +165,7 @@ final class Components {
                 time,
                 result.forced(),
                 resumeApplying);
+        verdict = new DivergenceVerdict(result, config, environment.readExecutor(), shutdown::fail);
         divergenceCheck = new DivergenceCheck(
                 memberId,
                 members::current,
@@ -170,7 +173,8 @@ final class Components {
                 consensus::linearize,
                 transport,
                 environment.peers(),
-                time);
+                time,
+                verdict);
         state = new MemberState(
                 config,
                 result,
@@ -181,6 +185,7 @@ final class Components {
                 () -> readiness.readyVersion(walEffects.newestSnapshot().index(), raftState.firstIndex()),
                 backpressure::isOutOfDiskSpace,
                 divergenceCheck,
+                verdict,
                 new MemberHealth(time, timeoutNanos));
 
         // Proposals and background tasks
@@ -260,6 +265,7 @@ final class Components {
                 proposer,
                 tasks,
                 removalHandler,
+                verdict,
                 metrics);
         var membershipLogger = new MembershipLogger(result.clusterId(), memberId, release);
         var applier = new Applier(
@@ -274,7 +280,7 @@ final class Components {
                 pendingSnapshots,
                 readiness,
                 peerReleases,
-                divergenceCheck.diverged()::isDone,
+                () -> verdict.difference() != null,
                 backpressure.applier,
                 snapshot);
         walWriter = new WalWriter(result, environment, walEffects.newestSnapshot(), walEffects, proposer.syncs());

@@ -7,11 +7,13 @@ import dev.cetera.heap.HeapPool;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.Loop;
 import dev.cetera.mvcc.ChangeListener;
+import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.SortMemory;
 import dev.cetera.node.apply.Committer;
 import dev.cetera.node.apply.MembershipLogger;
 import dev.cetera.node.bootstrap.Bootstrap;
 import dev.cetera.node.failover.Failover;
+import dev.cetera.node.integrity.HashCheck;
 import dev.cetera.node.raft.Proposer;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
@@ -175,6 +177,16 @@ public final class Engine {
 
     public SortMemory sortMemory() {
         return components.sortMemory;
+    }
+
+    /// Creates the comparison of hashes, which the owner ticks.
+    ///
+    /// @param executor computes this member's hash
+    public HashCheck newHashCheck(BlockingExecutor executor, HashCheck.Policy policy) {
+        var state = state();
+        var self = new HashCheck.Self(
+                state.memberId(), machine(), () -> state.status().leader(), state::usableVersion);
+        return new HashCheck(self, components.verdict, components.divergenceCheck, environment(), executor, policy);
     }
 
     /// Returns an ID for a lease whose client did not choose one.

@@ -8,6 +8,7 @@ import dev.cetera.node.Progress;
 import dev.cetera.node.apply.AppliedState;
 import dev.cetera.node.bootstrap.Bootstrap;
 import dev.cetera.node.integrity.DivergenceCheck;
+import dev.cetera.node.integrity.DivergenceVerdict;
 import dev.cetera.node.raft.RaftState;
 import dev.cetera.node.release.PeerReleases;
 import dev.cetera.node.spi.MemberConfig;
@@ -17,7 +18,6 @@ import dev.cetera.raft.Status;
 import dev.cetera.version.Feature;
 import dev.cetera.version.PresentedRelease;
 import dev.cetera.version.Version;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -36,6 +36,7 @@ public final class MemberState {
     private final Supplier<@Nullable Version> readyVersion;
     private final BooleanSupplier isOutOfDiskSpace;
     private final DivergenceCheck divergenceCheck;
+    private final DivergenceVerdict verdict;
     private final MemberHealth health;
     private final AtomicLong slowCallNanos;
 
@@ -49,6 +50,7 @@ public final class MemberState {
             Supplier<@Nullable Version> readyVersion,
             BooleanSupplier isOutOfDiskSpace,
             DivergenceCheck divergenceCheck,
+            DivergenceVerdict verdict,
             MemberHealth health) {
         this.config = config;
         this.memberId = result.memberId();
@@ -61,6 +63,7 @@ public final class MemberState {
         this.readyVersion = readyVersion;
         this.isOutOfDiskSpace = isOutOfDiskSpace;
         this.divergenceCheck = divergenceCheck;
+        this.verdict = verdict;
         this.health = health;
         var threshold = new AtomicLong(new ReleaseDefaults(config.settings(), release.get()).slowCallNanos());
         release.onChange(next -> threshold.set(new ReleaseDefaults(config.settings(), next).slowCallNanos()));
@@ -174,18 +177,12 @@ public final class MemberState {
 
     /// See [dev.cetera.node.Node#divergence].
     public @Nullable String divergence() {
-        var diverged = divergenceCheck.diverged();
-        return diverged.isDone() ? diverged.join() : null;
+        return verdict.difference();
     }
 
-    /// See [DivergenceCheck#diverged].
-    public CompletableFuture<String> diverged() {
-        return divergenceCheck.diverged().copy();
-    }
-
-    /// Takes this member out of service, because another check has found that it differs from the majority.
-    public void declareDiverged(String difference) {
-        divergenceCheck.diverged().complete(difference);
+    /// See [DivergenceVerdict#onDeclared].
+    public void onDiverged(Runnable action) {
+        verdict.onDeclared(action);
     }
 
     /// See [DivergenceCheck#sawDifference].

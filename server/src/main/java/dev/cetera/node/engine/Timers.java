@@ -1,6 +1,5 @@
 package dev.cetera.node.engine;
 
-import dev.cetera.config.FeatureGate;
 import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.apply.Applier;
@@ -21,7 +20,6 @@ public final class Timers {
     private final TimeSource time;
     private final RaftTransport transport;
     private final InitialTickAdvance initialTickAdvance;
-    private final boolean checksDivergence;
 
     /// Whether a tick is queued for the raft loop. Queuing a second one would make raft's timers run fast.
     private final AtomicBoolean tickQueued = new AtomicBoolean();
@@ -35,8 +33,6 @@ public final class Timers {
         this.time = components.environment.time();
         this.transport = components.environment.transport();
         this.initialTickAdvance = new InitialTickAdvance(state.memberId(), state.config(), time.nanos());
-        this.checksDivergence =
-                FeatureGate.DIVERGENCE_CHECK.isEnabled(state.config().settings());
     }
 
     /// Advances raft's clock; called every `tickMillis`. A tick is dropped while the previous one is still queued,
@@ -126,7 +122,8 @@ public final class Timers {
         if (components.walWriter.hasBufferedState()) {
             loops.wal(new WalWriter.Task.Flush());
         }
-        if (checksDivergence && state.status().leader() != 0) {
+        components.verdict.storeIfNeeded();
+        if (state.status().leader() != 0) {
             components.divergenceCheck.check();
         }
         if (state.divergence() != null && state.status().role() == Role.LEADER) {

@@ -11,6 +11,7 @@ import dev.cetera.node.Progress;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.node.spi.RaftTransport;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -66,7 +67,19 @@ public final class DivergenceCheck {
         }
     }
 
-    private record Sample(long member, Progress progress) {}
+    private record Sample(Member member, Progress progress) {}
+
+    /// The peers' samples, and this member's from before and after them.
+    private record Round(List<Sample> samples, Progress before, Progress after) {
+        /// Returns whether a peer has caught up, and has revisions within the bounds. The auth revision must be exact,
+        /// because no later hash would show a difference that the bounds hide.
+        boolean confirms(Progress peer) {
+            return peer.index() >= before.index()
+                    && before.authRevision() == after.authRevision()
+                    && Arrays.stream(Difference.values())
+                            .noneMatch(difference -> difference.appliesTo(peer, before, after));
+        }
+    }
 
     private record Backoff(long nanos, long untilNanos) {}
 
@@ -77,7 +90,7 @@ public final class DivergenceCheck {
     private final RaftTransport transport;
     private final PeerClient client;
     private final TimeSource time;
-    private final CompletableFuture<String> diverged = new CompletableFuture<>();
+    private final DivergenceVerdict verdict;
     private final AtomicBoolean running = new AtomicBoolean();
 
     /// Guarded by itself.
@@ -85,6 +98,7 @@ public final class DivergenceCheck {
 
     private long nextRoundNanos;
     private int failedRounds;
+    private long seenEpoch;
     private boolean warned;
     private volatile boolean sawDifference;
 
@@ -98,7 +112,8 @@ public final class DivergenceCheck {
             Consumer<Callback<Long>> linearize,
             RaftTransport transport,
             PeerClient client,
-            TimeSource time) {
+            TimeSource time,
+            DivergenceVerdict verdict) {
         this.memberId = memberId;
         this.members = members;
         this.localProgress = localProgress;
@@ -106,12 +121,8 @@ public final class DivergenceCheck {
         this.transport = transport;
         this.client = client;
         this.time = time;
+        this.verdict = verdict;
         this.nextRoundNanos = time.nanos();
-    }
-
-    /// Completes with both sides' values when this member is found to differ from the majority.
-    public CompletableFuture<String> diverged() {
-        return diverged;
     }
 
     /// Returns whether any round has found a difference from any member.
@@ -121,12 +132,16 @@ public final class DivergenceCheck {
 
     /// Begins a round if one is due. An idle cluster that has agreed is not compared again.
     public void check() {
-        if (diverged.isDone() || !running.compareAndSet(false, true)) {
+        long epoch = verdict.epoch();
+        if (!verdict.isEnabled() || verdict.difference() != null || !running.compareAndSet(false, true)) {
             return;
         }
-        var voters = members.get().members().stream()
-                .filter(member -> !member.learner())
-                .toList();
+        if (epoch != seenEpoch) {
+            seenEpoch = epoch;
+            failedRounds = 0;
+            agreedProgress = null;
+        }
+        var voters = members.get().voters();
         var otherVoters =
                 voters.stream().filter(member -> member.id() != memberId).toList();
         var peers = otherVoters.stream().filter(this::isAvailable).toList();
@@ -136,15 +151,32 @@ public final class DivergenceCheck {
             running.set(false);
             return;
         }
-        var _ = linearizedProgress()
-                .thenCompose(before -> sample(peers, before)
-                        .thenCompose(samples -> linearizedProgress()
-                                .thenAccept(
-                                        after -> evaluate(samples, before, after, voters.size(), otherVoters.size()))))
+        var _ = sampleAll(peers)
+                .thenAccept(round -> evaluate(round, voters.size(), otherVoters.size()))
                 .whenComplete((_, _) -> {
                     nextRoundNanos = time.nanos() + (failedRounds > 0 ? REPEAT_NANOS : INTERVAL_NANOS);
                     running.set(false);
                 });
+    }
+
+    /// Returns the other voters that have this member's revisions. Concurrent writes can hide a difference in the
+    /// revision, but the hashes from those writes on then differ.
+    CompletableFuture<List<Member>> votersWithSameRevisions() {
+        var peers = members.get().voters().stream()
+                .filter(member -> member.id() != memberId && isAvailable(member))
+                .toList();
+        return sampleAll(peers)
+                .thenApply(round -> round.samples().stream()
+                        .filter(sample -> round.confirms(sample.progress()))
+                        .map(Sample::member)
+                        .toList());
+    }
+
+    private CompletableFuture<Round> sampleAll(List<Member> peers) {
+        return linearizedProgress()
+                .thenCompose(before -> sample(peers, before)
+                        .thenCompose(
+                                samples -> linearizedProgress().thenApply(after -> new Round(samples, before, after))));
     }
 
     private boolean isAvailable(Member peer) {
@@ -175,7 +207,7 @@ public final class DivergenceCheck {
                         : CompletableFuture.completedFuture(first))
                 .handle((progress, failure) -> {
                     recordOutcome(peer.id(), failure);
-                    return progress == null ? List.of() : List.of(new Sample(peer.id(), progress));
+                    return progress == null ? List.of() : List.of(new Sample(peer, progress));
                 });
     }
 
@@ -195,7 +227,10 @@ public final class DivergenceCheck {
         }
     }
 
-    private void evaluate(List<Sample> samples, Progress before, Progress after, int voterCount, int otherVoterCount) {
+    private void evaluate(Round round, int voterCount, int otherVoterCount) {
+        var samples = round.samples();
+        var before = round.before();
+        var after = round.after();
         List<Sample> differing = List.of();
         for (var difference : Difference.values()) {
             var matches = samples.stream()
@@ -211,10 +246,7 @@ public final class DivergenceCheck {
         }
         failedRounds = differing.size() > voterCount / 2 ? failedRounds + 1 : 0;
         if (failedRounds >= ROUNDS) {
-            var values = describe(after, differing);
-            LOG.error("this member has diverged from the majority and stops serving clients: " + values
-                    + "; remove it from the cluster and add it again with an empty data directory");
-            diverged.complete(values);
+            verdict.declare(seenEpoch, describe(after, differing));
         } else if (!differing.isEmpty() && !warned) {
             LOG.warning("members differ in their revisions: " + describe(after, differing));
         }
@@ -224,7 +256,8 @@ public final class DivergenceCheck {
     private static String describe(Progress localProgress, List<Sample> peers) {
         return "this member has " + describe(localProgress)
                 + peers.stream()
-                        .map(peer -> "; member " + MemberId.text(peer.member()) + " has " + describe(peer.progress()))
+                        .map(peer ->
+                                "; member " + MemberId.text(peer.member().id()) + " has " + describe(peer.progress()))
                         .collect(Collectors.joining());
     }
 

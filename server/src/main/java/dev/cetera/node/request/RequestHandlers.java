@@ -47,7 +47,7 @@ record RequestHandlers(
         var requests = new RaftRequests(proposer, engine.consensus(), environment.time(), environment.metrics());
         var peerVersions = new PeerVersions(state, environment.transport(), environment.peers());
         var autopilot = config.settings().get(MemberSetting.AUTOPILOT)
-                ? new Autopilot(engine, passwordExecutor, maintenanceExecutor, hashExecutor)
+                ? new Autopilot(engine, passwordExecutor, maintenanceExecutor)
                 : null;
         return new RequestHandlers(
                 requests,

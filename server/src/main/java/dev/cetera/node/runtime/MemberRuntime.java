@@ -17,6 +17,7 @@ import dev.cetera.node.bootstrap.HostResolver;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.engine.Shutdown;
 import dev.cetera.node.integrity.CorruptionCheck;
+import dev.cetera.node.integrity.HashCheck;
 import dev.cetera.node.request.LocalNode;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
@@ -153,6 +154,8 @@ public final class MemberRuntime implements AutoCloseable {
         scheduler.scheduleAtFixedRate(timers::sweep, SWEEP_MILLIS);
         scheduler.scheduleAtFixedRate(timers::purge, PURGE_MILLIS);
         scheduler.scheduleAtFixedRate(membershipCheck::check, MembershipCheck.ROUND_MILLIS);
+        var hashCheck = engine.newHashCheck(workers.hashExecutor(), HashCheck.Policy.of(config));
+        scheduler.scheduleAtFixedRate(hashCheck::tick, SWEEP_MILLIS);
         var _ = published.thenRun(membershipCheck::confirm);
         var autopilot = localNode.autopilot();
         if (autopilot != null) {
@@ -203,11 +206,6 @@ public final class MemberRuntime implements AutoCloseable {
                 ? published.copy()
                 : published.thenCompose(
                         _ -> autopilot.promoted().completeOnTimeout(null, PROMOTION_MILLIS, TimeUnit.MILLISECONDS));
-    }
-
-    /// Completes if the member is found to differ from the majority of its cluster.
-    public CompletableFuture<String> diverged() {
-        return engine.state().diverged();
     }
 
     /// Returns the MVCC store, for watchers.

@@ -137,6 +137,11 @@ public interface PeerClient {
             return !newestRelease.isEmpty();
         }
 
+        /// Returns whether the member runs Cetera.
+        public boolean runsCetera() {
+            return program.equals(CETERA) || followsCluster();
+        }
+
         /// Returns whether the member accepts a pre-hashed password.
         public boolean acceptsHashedPasswords() {
             return program.equals(CETERA);
@@ -196,6 +201,11 @@ public interface PeerClient {
     ///
     /// @param revision the revision to hash up to, or 0 for the member's current revision
     CompletableFuture<HashKVResponse> hashKv(Member member, long revision);
+
+    /// Like [#hashKv(Member, long)], with another timeout than etcd's, which is too short for a large store.
+    default CompletableFuture<HashKVResponse> hashKv(Member member, long revision, long timeoutNanos) {
+        return hashKv(member, revision);
+    }
 
     /// Fetches a member's applied index and revisions. etcd does not report the three values atomically.
     default CompletableFuture<Progress> progress(Member member) {

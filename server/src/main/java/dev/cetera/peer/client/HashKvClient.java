@@ -58,46 +58,39 @@ final class HashKvClient implements AutoCloseable {
     private final EventLoops eventLoops;
     private final ClientTls tls;
     private final PeerHttpClient http;
-    private final long timeoutNanos;
     private final AddressResolver addressResolver;
     private final Map<String, Protocol> protocols = new ConcurrentHashMap<>();
     private final Set<ManagedChannel> channels = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
-    /// Creates a client.
-    ///
-    /// @param timeoutNanos the timeout of one call
-    HashKvClient(
-            EventLoops eventLoops,
-            ClientTls tls,
-            PeerHttpClient http,
-            long timeoutNanos,
-            AddressResolver addressResolver) {
+    HashKvClient(EventLoops eventLoops, ClientTls tls, PeerHttpClient http, AddressResolver addressResolver) {
         this.eventLoops = eventLoops;
         this.tls = tls;
         this.http = http;
-        this.timeoutNanos = timeoutNanos;
         this.addressResolver = addressResolver;
     }
 
     /// Fetches the hash from one peer URL.
     ///
     /// @param clusterId this member's cluster ID, or 0 if it is not known
-    CompletableFuture<HashKVResponse> fetch(String url, long revision, long clusterId) {
+    /// @param timeoutNanos the timeout of one call
+    CompletableFuture<HashKVResponse> fetch(String url, long revision, long clusterId, long timeoutNanos) {
         var preferredProtocol = protocols.getOrDefault(url, Protocol.HTTP);
-        return fetchWith(preferredProtocol, url, revision, clusterId).exceptionallyCompose(thrown -> {
-            var failure = PeerException.of(thrown);
-            if (!(failure.getCause() instanceof UnsupportedProtocolException)) {
-                return CompletableFuture.failedFuture(failure);
-            }
-            return fetchWith(preferredProtocol.other(), url, revision, clusterId);
-        });
+        return fetchWith(preferredProtocol, url, revision, clusterId, timeoutNanos)
+                .exceptionallyCompose(thrown -> {
+                    var failure = PeerException.of(thrown);
+                    if (!(failure.getCause() instanceof UnsupportedProtocolException)) {
+                        return CompletableFuture.failedFuture(failure);
+                    }
+                    return fetchWith(preferredProtocol.other(), url, revision, clusterId, timeoutNanos);
+                });
     }
 
-    private CompletableFuture<HashKVResponse> fetchWith(Protocol protocol, String url, long revision, long clusterId) {
+    private CompletableFuture<HashKVResponse> fetchWith(
+            Protocol protocol, String url, long revision, long clusterId, long timeoutNanos) {
         var pending = switch (protocol) {
-            case HTTP -> fetchOverHttp(url, revision, clusterId);
-            case GRPC -> fetchOverGrpc(url, revision);
+            case HTTP -> fetchOverHttp(url, revision, clusterId, timeoutNanos);
+            case GRPC -> fetchOverGrpc(url, revision, timeoutNanos);
         };
         return pending.whenComplete((_, thrown) -> {
             boolean responded = thrown == null || PeerException.of(thrown).refusal() != null;
@@ -122,7 +115,8 @@ final class HashKvClient implements AutoCloseable {
 
     // HTTP
 
-    private CompletableFuture<HashKVResponse> fetchOverHttp(String url, long revision, long clusterId) {
+    private CompletableFuture<HashKVResponse> fetchOverHttp(
+            String url, long revision, long clusterId, long timeoutNanos) {
         var body = ByteString.copyFromUtf8(revision == 0 ? "{}" : "{\"revision\":" + revision + "}");
         var call = new PeerHttpClient.Call(
                 HttpMethod.GET,
@@ -194,20 +188,20 @@ final class HashKvClient implements AutoCloseable {
 
     /// Resolves the host and tries each address. gRPC rejects host names with an underscore, which Docker Compose
     /// assigns.
-    private CompletableFuture<HashKVResponse> fetchOverGrpc(String text, long revision) {
+    private CompletableFuture<HashKVResponse> fetchOverGrpc(String text, long revision, long timeoutNanos) {
         var url = PeerUrl.parse(text);
         if (url == null) {
             return CompletableFuture.failedFuture(new PeerException("parse " + text + ": invalid URL"));
         }
         if (url.isUnixSocket()) {
-            return fetchOverGrpc(url, url.host(), revision);
+            return fetchOverGrpc(url, url.host(), revision, timeoutNanos);
         }
         var lookupFailure = new PeerException("dial tcp: lookup " + url.host() + ": no such host");
         return CompletableFuture.supplyAsync(
                         () -> addresses(url.host()),
                         task -> Thread.ofVirtual().name("resolve-" + url.host()).start(task))
-                .thenCompose(hosts ->
-                        HttpPeerClient.tryInOrder(hosts, 0, host -> fetchOverGrpc(url, host, revision), lookupFailure));
+                .thenCompose(hosts -> HttpPeerClient.tryInOrder(
+                        hosts, 0, host -> fetchOverGrpc(url, host, revision, timeoutNanos), lookupFailure));
     }
 
     /// Returns the addresses of a host, or an empty list if the lookup fails.
@@ -224,7 +218,8 @@ final class HashKvClient implements AutoCloseable {
     /// Makes one call on a new channel. Channels are not reused, because checks are minutes apart.
     ///
     /// @param host replaces the URL's host
-    private CompletableFuture<HashKVResponse> fetchOverGrpc(PeerUrl url, String host, long revision) {
+    private CompletableFuture<HashKVResponse> fetchOverGrpc(
+            PeerUrl url, String host, long revision, long timeoutNanos) {
         var result = new CompletableFuture<HashKVResponse>();
         if (closed) {
             return CompletableFuture.failedFuture(new PeerException("the member is stopping"));

@@ -92,7 +92,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         this.tls = tls;
         this.http = new PeerHttpClient(eventLoops, tls, TimeUnit.SECONDS.toNanos(1) + electionNanos, addressResolver);
         this.requestTimeoutNanos = BASE_TIMEOUT_NANOS + 2 * electionNanos;
-        this.hashKvClient = new HashKvClient(eventLoops, tls, http, requestTimeoutNanos, addressResolver);
+        this.hashKvClient = new HashKvClient(eventLoops, tls, http, addressResolver);
         this.progress = new ProgressClient(
                 http,
                 clientTls -> new PeerHttpClient(
@@ -321,8 +321,13 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
 
     @Override
     public CompletableFuture<HashKVResponse> hashKv(Member member, long revision) {
+        return hashKv(member, revision, requestTimeoutNanos);
+    }
+
+    @Override
+    public CompletableFuture<HashKVResponse> hashKv(Member member, long revision, long timeoutNanos) {
         long cluster = clusterId.getAsLong();
-        return tryPeerUrls(member, url -> hashKvClient.fetch(url, revision, cluster));
+        return tryPeerUrls(member, url -> hashKvClient.fetch(url, revision, cluster, timeoutNanos));
     }
 
     /// Sets the TLS settings for client URLs, where etcd members report their progress. They are loaded at first use.

@@ -1,9 +1,9 @@
 package dev.cetera.node.engine;
 
+import static dev.cetera.node.engine.Divergences.deleteLocally;
+import static dev.cetera.node.engine.Divergences.divergedNames;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.node.engine.InMemoryCluster.TestMember;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -14,23 +14,9 @@ class DivergenceTest {
         return InMemoryCluster.startedAt("3.7", List.of("a", "b", "c"), flags);
     }
 
-    /// Changes a member's keys outside of the log.
-    private static void deleteLocally(TestMember member, String key) throws Exception {
-        var txn = member.engine().machine().store().begin();
-        txn.deleteRange(key.getBytes(StandardCharsets.UTF_8), new byte[0]);
-        var _ = txn.end();
-    }
-
     private static void write(InMemoryCluster cluster, String key) throws Exception {
         var _ = cluster.leader().put(key, "value");
         cluster.runUntilIdle();
-    }
-
-    private static List<String> divergedNames(InMemoryCluster cluster) {
-        return cluster.members.values().stream()
-                .filter(member -> member.state().divergence() != null)
-                .map(member -> member.name)
-                .toList();
     }
 
     @Test

@@ -6,6 +6,7 @@ import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.cluster.Membership;
 import dev.cetera.cluster.UrlResolver;
@@ -24,6 +25,7 @@ import dev.cetera.node.Node;
 import dev.cetera.node.Progress;
 import dev.cetera.node.SnapshotSource;
 import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
+import dev.cetera.node.integrity.HashCheck;
 import dev.cetera.node.request.LocalNode;
 import dev.cetera.node.spi.LogLimits;
 import dev.cetera.node.spi.MemberConfig;
@@ -46,11 +48,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -91,6 +95,11 @@ public final class InMemoryCluster implements AutoCloseable {
 
         /// While true, its compactions make no progress.
         boolean compactionsPaused;
+
+        /// If not null, replaces the policy that follows from the flags at the next start.
+        HashCheck.@Nullable Policy hashPolicy;
+
+        private Runnable hashCheck = () -> {};
 
         TestMember(String name, String initialCluster) {
             this.name = name;
@@ -154,6 +163,9 @@ public final class InMemoryCluster implements AutoCloseable {
             engine.failover()
                     .barrier()
                     .waitByRunning(() -> engine().runBatch(Engine.Stage.WAL) || engine().runBatch(Engine.Stage.RAFT));
+            hashCheck = engine.newHashCheck(
+                    new BlockingExecutor(Runnable::run, fatalErrors::add),
+                    hashPolicy == null ? HashCheck.Policy.of(config) : hashPolicy)::tick;
             publishCount = 0;
         }
 
@@ -373,6 +385,12 @@ public final class InMemoryCluster implements AutoCloseable {
 
     int progressRequests;
 
+    /// The addressee of each request for a hash.
+    final List<TestMember> hashRequests = new ArrayList<>();
+
+    /// Maps a member's hash to the one in its response.
+    IntUnaryOperator alterHash = hash -> hash;
+
     /// Creates the initial members of a new cluster, without starting them.
     public InMemoryCluster(String... names) {
         var cluster = java.util.Arrays.stream(names)
@@ -483,6 +501,7 @@ public final class InMemoryCluster implements AutoCloseable {
                     testMember.engine.timers().tick();
                     if ((time.nanos / 100_000_000) % 5 == 0) {
                         testMember.engine.timers().sweep();
+                        testMember.hashCheck.run();
                     }
                 }
             }
@@ -676,7 +695,18 @@ public final class InMemoryCluster implements AutoCloseable {
 
         @Override
         public CompletableFuture<HashKVResponse> hashKv(dev.cetera.cluster.Member member, long revision) {
-            return noResponse();
+            Optional.ofNullable(byId(member.id())).ifPresent(hashRequests::add);
+            var testMember = reachable(member);
+            if (testMember == null) {
+                return noResponse();
+            }
+            var node = testMember.node();
+            var future = new CompletableFuture<HashKVResponse>();
+            node.hashKv(revision, FutureCallback.of(future::complete, future));
+            return future.thenApply(hash -> hash.toBuilder()
+                    .setHeader(ResponseHeader.newBuilder().setRevision(node.revision()))
+                    .setHash(alterHash.applyAsInt(hash.getHash()))
+                    .build());
         }
     }
 

@@ -419,6 +419,17 @@ class HttpPeerClientTest {
         assertThat(failure(client.hashKv(memberAt(silentServer.url), 1))).isNotNull();
     }
 
+    @Test
+    void hashKvEndsAtTheTimeoutOfItsCaller() throws Exception {
+        var silentServer = startFakeServer(_ -> "");
+        var future = client.hashKv(memberAt(silentServer.url), 1, 1_000_000);
+
+        assertThat(future)
+                .failsWithin(Duration.ofSeconds(5))
+                .withThrowableThat()
+                .withCauseInstanceOf(PeerException.class);
+    }
+
     // HashKV protocol fallback
 
     /// Starts a member without the `/members/hashkv` endpoint.
