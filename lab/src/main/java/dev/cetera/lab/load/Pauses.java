@@ -91,6 +91,12 @@ public final class Pauses implements Callable<Integer> {
     private boolean follower;
 
     @Option(
+            names = "--hashes",
+            description = "Instead, measure a follower of each server in one cluster, while a follower scans its"
+                    + " backend for a comparison of hashes.")
+    private boolean hashes;
+
+    @Option(
             names = "--crowds",
             description = "Also measure during the floods set by the next four options, in sequence.")
     private boolean withFloods;
@@ -158,9 +164,15 @@ public final class Pauses implements Callable<Integer> {
         }
         var figures =
                 new Figures(serverOptions.programs().stream().map(Program::name).toList());
-        for (Program program : serverOptions.programs()) {
-            serverOptions.withNewCluster(
-                    follower ? 3 : 1, cluster -> measure(program, cluster).forEach(line -> add(figures, line)));
+        if (hashes) {
+            var dataset = new Dataset(Settings.saturating(datasetOptions, history), KeyLayout.HEX);
+            var hashPauses = new HashPauses(dataset, minSeconds, warmUpSeconds, figures);
+            serverOptions.withNewCluster(3, cluster -> hashPauses.measure(cluster, serverOptions.programs()));
+        } else {
+            for (Program program : serverOptions.programs()) {
+                serverOptions.withNewCluster(
+                        follower ? 3 : 1, cluster -> measure(program, cluster).forEach(line -> add(figures, line)));
+            }
         }
         out.print(figures.table());
         out.flush();
@@ -395,7 +407,7 @@ public final class Pauses implements Callable<Integer> {
         cost.accept("file at the end, MB", line.fileBytes() / 1e6);
     }
 
-    private static void addLatencies(String request, Histogram nanos, ObjDoubleConsumer<String> cost) {
+    static void addLatencies(String request, Histogram nanos, ObjDoubleConsumer<String> cost) {
         cost.accept(request + " p50, ms", nanos.getValueAtPercentile(50) / 1e6);
         cost.accept(request + " p99, ms", nanos.getValueAtPercentile(99) / 1e6);
         cost.accept(request + " p99.9, ms", nanos.getValueAtPercentile(99.9) / 1e6);

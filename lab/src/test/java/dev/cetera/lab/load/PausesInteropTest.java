@@ -68,6 +68,19 @@ class PausesInteropTest {
         assertThat(figuresByWork(result.out()).keySet()).containsExactly("nothing", "follower catches up");
     }
 
+    @Test
+    void hashesOptionMeasuresTheScanOfEachFollower(@TempDir Path dir) {
+        var result = Commands.run(
+                new Pauses(Commands.serverOptions()),
+                "--dir=" + dir,
+                "--keys=300",
+                "--least=0.2",
+                "--warm-up=0",
+                "--hashes");
+        assertThat(result.code()).isZero();
+        assertThat(result.out()).contains("no scan: put p99, ms", "it scans: duration, s", "other follower scans: CPU");
+    }
+
     private static Map<String, List<Double>> figuresByWork(String table) {
         var byWork = new LinkedHashMap<String, List<Double>>();
         Commands.figures(table)
