@@ -21,6 +21,7 @@ import dev.cetera.node.Callback;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.engine.MemberState;
 import dev.cetera.node.engine.Timers;
+import dev.cetera.node.integrity.HashCheck;
 import dev.cetera.node.join.Joiner;
 import dev.cetera.node.request.LocalNode;
 import dev.cetera.node.runtime.LocalHasher;
@@ -76,6 +77,9 @@ public final class Host implements SimChannel.Target {
 
     private static final long SWEEP_INTERVAL = 500 * EventQueue.MILLISECOND;
     private static final long PURGE_INTERVAL = 3 * EventQueue.SECOND;
+
+    /// Members compare their hashes so often that comparisons meet the faults.
+    private static final HashCheck.Policy HASH_POLICY = new HashCheck.Policy(SWEEP_INTERVAL, 6 * SWEEP_INTERVAL, true);
 
     public static final int WAL_SEGMENT_BYTES = 6_000;
 
@@ -437,6 +441,8 @@ public final class Host implements SimChannel.Target {
         if (autopilot != null) {
             scheduler.schedulePeriodic(TICK_INTERVAL, _ -> autopilot.tick());
         }
+        var hashCheck = opened.newHashCheck(simServices().blockingExecutor(), HASH_POLICY);
+        scheduler.schedulePeriodic(SWEEP_INTERVAL, _ -> hashCheck.tick());
         long checkNanos = config().clustering().checkIntervalNanos();
         if (checkNanos > 0) {
             var check = LocalHasher.corruptionCheck(opened, simServices().blockingExecutor());

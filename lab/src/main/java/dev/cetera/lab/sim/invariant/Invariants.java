@@ -342,6 +342,10 @@ public final class Invariants implements LogView.Listener {
         checkBackendFollowsWal(host, prefix);
         ReferenceLog.check(!host.state().sawDifference(), () -> host + " finds a difference between healthy members");
         ReferenceLog.check(
+                host.state().divergence() == null,
+                () -> host + " withdraws although members are equal: "
+                        + host.state().divergence());
+        ReferenceLog.check(
                 Collections.disjoint(host.state().confState().voters(), referenceLog.learners()),
                 () -> host + " counts the vote of a learner: " + host.state().confState());
         checkLeader(host, prefix);

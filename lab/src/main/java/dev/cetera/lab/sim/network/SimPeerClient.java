@@ -183,13 +183,23 @@ public final class SimPeerClient implements PeerClient {
 
     @Override
     public CompletableFuture<HashKVResponse> hashKv(Member member, long revision) {
+        return fetchHash(member, revision, true);
+    }
+
+    /// Reports the real hash. The wrong ones are meant for etcd's checks, and would withdraw a healthy member.
+    @Override
+    public CompletableFuture<HashKVResponse> hashKv(Member member, long revision, long timeoutNanos) {
+        return fetchHash(member, revision, false);
+    }
+
+    private CompletableFuture<HashKVResponse> fetchHash(Member member, long revision, boolean mayBeWrong) {
         return send(member.peerUrls().getFirst(), (peer, response) -> {
             var localNode = peer.node();
             localNode.hashKv(revision, callbackFor(response, hash -> {
                 var header = ResponseHeader.newBuilder().setRevision(localNode.revision());
                 response.complete(hash.toBuilder()
                         .setHeader(header)
-                        .setHash(peer.reportedHash(hash.getHash()))
+                        .setHash(mayBeWrong ? peer.reportedHash(hash.getHash()) : hash.getHash())
                         .build());
             }));
         });

@@ -1,13 +1,16 @@
 package dev.cetera.lab.interop.mixed;
 
 import static dev.cetera.lab.interop.mixed.MixedCluster.CETERA;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.lab.cluster.Cluster;
@@ -16,8 +19,10 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.Ceteractl;
 import dev.cetera.lab.tier.Variants;
 import dev.cetera.testkit.TestScope;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -67,6 +72,55 @@ class DivergenceInteropTest {
         }
         assertThat(Ceteractl.forMember(cluster.member(0)).run("cluster check").out())
                 .containsPattern("problem: voter m3 .* member has diverged");
+
+        // Without one peer, no comparison could find the difference again.
+        cluster.member(1).kill();
+        diverged.kill();
+        diverged.launch(CETERA);
+        var served = new AtomicBoolean();
+        cluster.eventually("the member refuses a read", () -> {
+            var failure = catchThrowable(() -> cluster.connection(diverged)
+                    .kv(Requests.DEADLINE)
+                    .range(RangeRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8("first"))
+                            .setSerializable(true)
+                            .build()));
+            served.compareAndSet(false, failure == null);
+            return failure == null || String.valueOf(failure.getMessage()).contains("member has diverged");
+        });
+        assertThat(served).isFalse();
+
+        if (!kind.equals("cetera")) {
+            diverged.terminate();
+            assertThat(diverged.dataDir().resolve("member/diverged")).exists();
+            diverged.start(peer);
+            assertThat(Requests.retry(cluster, Session.anonymous(cluster, diverged)::keys))
+                    .containsExactly("first");
+        }
+    }
+
+    @Test
+    @Tag("release")
+    void memberWithAnotherHashStartsUnlessEtcdsFlagForbidsIt() throws Exception {
+        var latest = CETERA.withFlags("--initial-cluster-release=3.7");
+        var cluster = scope.closing(Cluster.of(scope.directory(), 3)).start(List.of(latest, latest, latest));
+        var damaged = cluster.member(2);
+        Tools.etcdctl(damaged, "put", "balance", "100-euros");
+        damaged.terminate();
+        damaged.start(Program.etcd("3.7")); // which drops the checksums
+        damaged.terminate();
+        var backend = damaged.dataDir().resolve("member/snap/db");
+        Files.writeString(backend, Files.readString(backend, ISO_8859_1).replace("100-eur", "900-eur"), ISO_8859_1);
+
+        damaged.start(CETERA);
+        assertThat(Tools.etcdctl(damaged, "get", "balance")).contains("900-euros");
+        assertThat(Tools.etcdctl(damaged, "alarm", "list")).isBlank();
+
+        damaged.terminate();
+        damaged.launch(CETERA.withFlags("--feature-gates=InitialCorruptCheck=true"));
+        cluster.eventually(
+                "the member refuses to start",
+                () -> damaged.logFrom(0).contains("found data inconsistency with peers"));
     }
 
     /// etcd loses a key that one revision deletes and creates again, if exactly that revision is compacted.
