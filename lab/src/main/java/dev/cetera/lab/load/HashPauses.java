@@ -35,7 +35,7 @@ final class HashPauses {
         try (var connections = new Connections(List.of(leader.endpoint()), 1)) {
             new Fill(dataset, dataset.settings().keys(), connections.channel(0)).run(4, _ -> {});
         }
-        cluster.awaitConvergence();
+        cluster.members().forEach(member -> member.awaitHealthy(Cluster.WAIT_TIMEOUT));
         for (int i = 0; i < programs.size(); i++) {
             cluster.moveLeader(leader);
             var member = cluster.member(i);
