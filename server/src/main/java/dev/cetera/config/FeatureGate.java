@@ -37,7 +37,7 @@ public enum FeatureGate {
             true,
             null,
             Support.SETTING,
-            "Stop serving clients if this member's revisions differ from those of the majority."),
+            "Stop serving clients if this member's revisions or keys differ from those of the majority."),
     FAST_FAILOVER(
             "FastFailover",
             true,
