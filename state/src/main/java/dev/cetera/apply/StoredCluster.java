@@ -100,17 +100,24 @@ public final class StoredCluster {
         return new Membership(members, removed, version(), downgradeTarget());
     }
 
+    /// Returns the term of the entry at the consistent index, or -1 if the backend does not record it.
+    public long term() throws IOException {
+        var term = get(Bucket.META, MetaKey.TERM.bytes());
+        return term == null || term.length != Long.BYTES
+                ? -1
+                : ByteBuffer.wrap(term).getLong();
+    }
+
     /// Returns the raft snapshot that matches this backend exactly, or null unless the backend [is
     /// authoritative][#isAuthoritative]. etcd 3.7 takes its configuration from the snapshot message and skips the
     /// membership changes that the backend contains, so both must be at the same index.
     public dev.cetera.raft.@Nullable Snapshot raftSnapshot() throws IOException {
-        var term = get(Bucket.META, MetaKey.TERM.bytes());
-        if (!isAuthoritative() || term == null || term.length != Long.BYTES) {
+        long term = term();
+        if (!isAuthoritative() || term < 0) {
             return null;
         }
         var membership = membership();
-        var meta = new SnapshotMeta(
-                snapshot.consistentIndex(), ByteBuffer.wrap(term).getLong(), membership.confState());
+        var meta = new SnapshotMeta(snapshot.consistentIndex(), term, membership.confState());
         return new dev.cetera.raft.Snapshot(meta, Members.toV2Store(membership));
     }
 

@@ -355,6 +355,7 @@ public final class Bootstrap {
         } else {
             LearnerLimit.check(
                     config, members.current().members(), members.current().version());
+            recovered = RecoveredCommit.raise(wal, recovered, openedMachine.machine());
             LOG.info("restarting member " + MemberId.text(memberId) + " in cluster " + MemberId.text(clusterId)
                     + " at commit index " + recovered.hardState().commit());
         }

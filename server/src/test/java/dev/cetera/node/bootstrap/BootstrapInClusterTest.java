@@ -93,6 +93,26 @@ class BootstrapInClusterTest {
         }
     }
 
+    @Test
+    void restartRaisesTheCommitIndexToThatOfABackendWithTheMembership() throws Exception {
+        try (var cluster = InMemoryCluster.startedAt("3.7", List.of("a", "b"))) {
+            var member = cluster.leader();
+            var other = cluster.follower();
+            member.put("key", "value");
+            cluster.runUntilIdle();
+            member.engine().timers().commit();
+            cluster.runUntilIdle();
+            member.kill();
+            other.kill();
+            long storedCommit = readWal(member).hardState().commit();
+
+            member.start();
+            assertThat(member.engine().machine().membershipIndex())
+                    .isGreaterThan(storedCommit)
+                    .isEqualTo(member.state().status().commit());
+        }
+    }
+
     // Join
 
     /// Adds a member to the cluster, and prepares its start.
