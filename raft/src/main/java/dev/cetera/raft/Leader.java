@@ -338,7 +338,7 @@ final class Leader implements RoleState {
     void readIndex(long from, byte[] context) {
         if (log.committed() < termStartIndex) {
             readOnlyQueue.defer(from, context);
-        } else if (from != config.id() && members.isQuorum(config.id(), from)) {
+        } else if (from != config.id() && context.length == Long.BYTES && members.isQuorum(config.id(), from)) {
             // The requester drops the response unless it is still in this term, so it confirms the leadership itself.
             respondToRead(from, context, log.committed());
         } else {

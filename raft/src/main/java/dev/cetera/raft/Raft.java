@@ -56,6 +56,9 @@ public final class Raft {
     /// See [#allowEarlyApply].
     private long earlyApplyIndex;
 
+    /// See [#allowCampaigns].
+    private boolean campaignsAllowed = true;
+
     // Pending output
 
     private final WriteTracker writeTracker;
@@ -268,6 +271,19 @@ public final class Raft {
         campaign(config.preVote() ? Campaign.PRE_VOTE : Campaign.ELECTION);
     }
 
+    /// Allows or forbids campaigns of every kind. Forbidding them ends the one in progress.
+    public void allowCampaigns(boolean allowed) {
+        campaignsAllowed = allowed;
+        if (!allowed && state instanceof Candidate) {
+            becomeFollower(term, 0);
+        }
+    }
+
+    /// Returns whether this member is due to campaign. That lasts only if it cannot.
+    public boolean hasElectionTimedOut() {
+        return !(state instanceof Leader) && electionElapsed >= electionTimeout;
+    }
+
     /// Reports that the process of `peer` seems to be gone. If it is the leader, this member drops its lease and
     /// starts a pre-vote, which succeeds only if a quorum has done the same. Term, vote and election timer do not
     /// change.
@@ -321,7 +337,7 @@ public final class Raft {
     /// the set of voters.
     private boolean canCampaign() {
         boolean hasUnappliedConf = log.applied() < log.base() || log.hasUnappliedConfChange();
-        return !(state instanceof Leader || hasUnappliedConf || term == Long.MAX_VALUE);
+        return campaignsAllowed && !(state instanceof Leader || hasUnappliedConf || term == Long.MAX_VALUE);
     }
 
     /// Starts a pre-vote or an election, if this member can.
@@ -535,6 +551,9 @@ public final class Raft {
 
     /// Requests a read index. The result arrives in [Ready#readStates], unless the leader changes or there is none.
     /// `requestId` must not be 0 and should be unique.
+    ///
+    /// The leader may count the requester towards the quorum that confirms it. It does not for a
+    /// [Message.ReadIndex] whose context has another length than the 8 bytes of a request ID.
     public void readIndex(long requestId) {
         handleReadIndex(new Message.ReadIndex(config.id(), config.id(), ReadOnlyQueue.encode(requestId)));
     }

@@ -41,6 +41,15 @@ class FollowerReadTest {
     }
 
     @Test
+    void requestWithALongerContextNeedsAQuorumOfHeartbeats() {
+        var leader = leaderOf(IsolatedMember.THREE_VOTERS);
+        assertThat(leader.receive(new Message.ReadIndex(1, 2, new byte[16])))
+                .noneMatch(Message.ReadIndexReply.class::isInstance);
+        assertThat(leader.receive(new Message.HeartbeatReply(1, 3, leader.term(), ReadOnlyQueue.encode(1))))
+                .anyMatch(Message.ReadIndexReply.class::isInstance);
+    }
+
+    @Test
     void jointConfigurationNeedsQuorumInBothHalves() {
         var joint = new ConfState(List.of(1L, 2L, 4L), List.of(), List.of(1L, 2L, 3L), List.of(), false);
         assertThat(respondsAtOnce(leaderOf(joint), 2)).isTrue();

@@ -11,6 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Publishes a member's latest [Assessment], and holds the probes that wait for its disk.
 ///
@@ -26,6 +27,8 @@ public final class MemberHealth {
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile Assessment current = Assessment.HEALTHY;
     private volatile List<Long> splitPeers = List.of();
+    private volatile boolean abstains;
+    private volatile @Nullable String abstentionWait;
     private boolean isClosed;
 
     public MemberHealth(TimeSource time, long requestTimeoutNanos) {
@@ -46,12 +49,32 @@ public final class MemberHealth {
         splitPeers = peers;
     }
 
-    /// Returns [Assessment#faults], and a split of the cluster, which fails no probe.
+    /// Records whether the member gives no vote because it has lost its data.
+    ///
+    /// @param wait what it waits for, as the end of the sentence "The member is ..."; null unless it is stuck
+    public void setAbstention(boolean isAbstaining, @Nullable String wait) {
+        abstains = isAbstaining;
+        abstentionWait = wait;
+    }
+
+    public boolean abstains() {
+        return abstains;
+    }
+
+    /// See [#setAbstention].
+    public @Nullable String abstentionWait() {
+        return abstentionWait;
+    }
+
+    /// Returns [Assessment#faults], the wait of a member that abstains, and a split of the cluster, which fails no
+    /// probe.
     public List<String> faults() {
         var splits = splitPeers.stream()
                 .map(peer -> "split from former member " + MemberId.text(peer)
                         + ", which may hold writes of a second cluster");
-        return Stream.concat(current.faults().stream(), splits).toList();
+        return Stream.of(current.faults().stream(), Stream.ofNullable(abstentionWait), splits)
+                .flatMap(faults -> faults)
+                .toList();
     }
 
     /// Reports whether the member is alive, once that is no longer pending.

@@ -44,6 +44,12 @@ public record Member(long id, List<String> peerUrls, String name, List<String> c
         return !name.isEmpty();
     }
 
+    /// Returns whether a process has run under this ID, which shows in the client URLs that it has published. An
+    /// initial member has its name before that.
+    public boolean hasRun() {
+        return !clientUrls.isEmpty();
+    }
+
     public Attributes attributes() {
         return new Attributes(name, clientUrls);
     }

@@ -40,6 +40,9 @@ public record RecoveryFiles(Path memberDir) {
     /// Written before [#ACCEPTED] is deleted: a JSON object whose [#FAILURE] is empty if the plan was carried out.
     public static final String RESULT = "recovery-result";
 
+    /// Exists while a member that has lost its data has yet to catch up.
+    public static final String LOST_LOG = "lost-log";
+
     public static final String FAILURE = "failure";
 
     /// A snapshot of a volume cannot be told from the original, so a request also expires.

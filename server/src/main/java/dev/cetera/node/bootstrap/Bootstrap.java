@@ -71,6 +71,7 @@ public final class Bootstrap {
             Wal wal,
             Disk disk,
             Snapshots snapshots,
+            LogMarker logMarker,
             List<Member> remotes,
             boolean forced)
             implements Closeable {
@@ -94,6 +95,7 @@ public final class Bootstrap {
     private final CredentialProviders credentialProviders;
     private final NodeEnvironment environment;
     private final Snapshots snapshots;
+    private final LogMarker logMarker;
     private final ForceNewClusterGuard forceNewClusterGuard;
 
     /// Open files that a failed start must close.
@@ -109,6 +111,7 @@ public final class Bootstrap {
         this.watchers = watchers;
         this.credentialProviders = new CredentialProviders(environment.passwordHasher(), environment.tokens());
         this.snapshots = new Snapshots(disk, config.snapDir(), SNAP_LOG::log);
+        this.logMarker = new LogMarker(disk, config.memberDir());
         this.forceNewClusterGuard = new ForceNewClusterGuard(disk, config, environment);
     }
 
@@ -219,6 +222,7 @@ public final class Bootstrap {
         disk.syncDirectory(config.snapDir());
         new StartRelease(disk, config).record(initialState.release());
         environment.release().set(initialState.release());
+        logMarker.store(initialState.logState());
         var metadata = new Wal.Metadata(initialState.memberId(), initialState.clusterId());
         var wal = closeOnFailure(Wal.create(disk, config.effectiveWalDir(), metadata, environment.walOptions()));
         var v2Store = new V2Store();
@@ -233,6 +237,7 @@ public final class Bootstrap {
                 wal,
                 disk,
                 snapshots,
+                logMarker,
                 initialState.remotes(),
                 false);
     }
@@ -344,6 +349,7 @@ public final class Bootstrap {
                             .filter(member -> member.id() != memberId)
                             .toList());
             recovered = forceNewCluster(wal, memberId, clusterId, recovered, openedMachine.machine());
+            logMarker.store(LogMarker.State.COMPLETE);
             if (recovery != null && recovery.needsBump(openedMachine.machine())) {
                 var _ = new RecoveredEntries(recovered, wal.reader())
                         .applyTo(openedMachine.machine(), environment.time());
@@ -372,6 +378,7 @@ public final class Bootstrap {
                 wal,
                 disk,
                 snapshots,
+                logMarker,
                 remotes,
                 forced);
     }

@@ -80,11 +80,10 @@ final class ExistingCluster {
                 : Releases.presentedAt(VersionPolicy.lowest(releases), Releases.OLDEST);
     }
 
-    /// Fails if the member has run before, which shows in the client URLs that it published at its first start.
-    /// Without its data, it has lost its votes and the entries that it acknowledged.
+    /// Fails if the member has run before. Without its data, it has lost its votes and the entries that it
+    /// acknowledged.
     private static void checkNeverStarted(long id, ClusterView view) throws StartException {
-        if (view.members().stream()
-                .anyMatch(member -> member.id() == id && !member.clientUrls().isEmpty())) {
+        if (view.members().stream().anyMatch(member -> member.id() == id && member.hasRun())) {
             throw new StartException("member " + MemberId.text(id) + " has already been bootstrapped, but its data"
                     + " directory is empty; remove the member ('member remove " + MemberId.text(id)
                     + "') and add it again ('member add')");

@@ -16,4 +16,12 @@ record InitialState(
         bootstrapChanges = List.copyOf(bootstrapChanges);
         remotes = List.copyOf(remotes);
     }
+
+    /// Returns what is known of the ID's past. The only initial member has no peer that could know more.
+    LogMarker.State logState() {
+        if (remotes.stream().anyMatch(member -> member.id() == memberId && member.hasRun())) {
+            return LogMarker.State.LOST;
+        }
+        return bootstrapChanges.size() == 1 ? LogMarker.State.COMPLETE : LogMarker.State.NEW;
+    }
 }

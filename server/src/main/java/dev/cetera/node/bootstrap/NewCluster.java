@@ -62,8 +62,7 @@ final class NewCluster {
                 .fetchCluster(otherPeerUrls(cluster, config.name()), REQUEST_TIMEOUT_NANOS);
         if (remoteResult instanceof RemoteCluster.Found(var view)) {
             for (var member : view.members()) {
-                if (member.id() == initialState.memberId()
-                        && !member.clientUrls().isEmpty()) {
+                if (member.id() == initialState.memberId() && member.hasRun()) {
                     throw new StartException("member " + MemberId.text(member.id()) + " has already been bootstrapped");
                 }
             }

@@ -48,6 +48,7 @@ public final class NewDirectory {
     private void create(InitialState state) throws IOException {
         ForceNewClusterGuard.recordStart(disk, config);
         new StartRelease(disk, config).record(state.release());
+        new LogMarker(disk, config.memberDir()).store(LogMarker.State.COMPLETE); // autopilot uses no ID twice
         var metadata = new Wal.Metadata(state.memberId(), state.clusterId());
         try (var wal = Wal.create(disk, config.effectiveWalDir(), metadata, walOptions)) {
             var _ = Bootstrap.writeFirstEntries(wal, state);

@@ -18,12 +18,14 @@ import dev.cetera.node.join.SuccessorCheck;
 import dev.cetera.node.raft.InboundMessageFilter;
 import dev.cetera.node.raft.LeaderTransfers;
 import dev.cetera.node.raft.LinearizableReads;
+import dev.cetera.node.raft.MemberLists;
 import dev.cetera.node.raft.Proposer;
 import dev.cetera.node.raft.RaftLoop;
 import dev.cetera.node.raft.RaftState;
 import dev.cetera.node.raft.RequestIdGenerator;
 import dev.cetera.node.raft.TimeoutClassifier;
 import dev.cetera.node.raft.UnappliedBytes;
+import dev.cetera.node.raft.VoteGuard;
 import dev.cetera.node.raft.WalReader;
 import dev.cetera.node.raft.WalWriter;
 import dev.cetera.node.release.PeerReleases;
@@ -238,11 +240,20 @@ final class Components {
         // The handlers of the loops
         var raftEffects = new RaftEffects(
                 loops, transport, time, proposer, timeoutClassifier, transfers, pendingSnapshots, metrics);
+        var voteGuard = new VoteGuard(
+                memberId,
+                result.logMarker(),
+                marked -> loops.wal(new WalWriter.Task.Mark(marked)),
+                new MemberLists(result.clusterId(), members::current, transport, environment.peers(), loops::raft),
+                state.health(),
+                config.electionTicks(),
+                time.unixNanos());
         raftLoop = new RaftLoop(
                 raft,
                 raftState,
                 raftEffects,
                 failover,
+                voteGuard,
                 proposer.requests(),
                 inboundFilter,
                 backpressure::writesMustWait,

@@ -1,6 +1,7 @@
 package dev.cetera.node.raft;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
@@ -52,6 +53,11 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
 
         /// A snapshot message whose database has been received. It is not subject to the queue limits.
         record SnapshotReceived(Message.InstallSnapshot message) implements Input {}
+
+        /// The member list that a peer has sent for the [VoteGuard].
+        record MemberList(long member, List<Member> members) implements Input {}
+
+        record MemberListFailed(long member, String error) implements Input {}
 
         record Unreachable(long member) implements Input {}
 
@@ -147,6 +153,7 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
     private final RaftState state;
     private final Effects effects;
     private final Failover failover;
+    private final VoteGuard voteGuard;
     private final PendingProposals<?> requests;
     private final InboundMessageFilter inboundFilter;
     private final BooleanSupplier writesMustWait;
@@ -187,6 +194,7 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
             RaftState state,
             Effects effects,
             Failover failover,
+            VoteGuard voteGuard,
             PendingProposals<?> requests,
             InboundMessageFilter inboundFilter,
             BooleanSupplier writesMustWait,
@@ -200,6 +208,7 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
         this.state = state;
         this.effects = effects;
         this.failover = failover;
+        this.voteGuard = voteGuard;
         this.requests = requests;
         this.inboundFilter = inboundFilter;
         this.writesMustWait = writesMustWait;
@@ -212,6 +221,7 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
         this.requestTimeoutNanos = config.requestTimeoutNanos();
         this.heartbeatMonitor = new HeartbeatMonitor(config.tickMillis(), metrics);
         this.soleVoterCommit = new SoleVoterCommit(state.status.lastIndex());
+        voteGuard.update(raft);
     }
 
     /// Logs raft's initial state with etcd's messages.
@@ -224,6 +234,7 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
     public void handle(List<Input> batch) throws IOException {
         for (var input : batch) {
             step(input);
+            voteGuard.update(raft);
         }
         failover.afterInputs(raft, inboundFilter.isCongested());
         resumeWrites();
@@ -270,11 +281,19 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
                 delayedWrites.expire(time.nanos());
                 lostProposalDetector.tick(raft, failover.forwardingTicks(), effects::abandonBefore);
                 lostLogDetector.tick();
+                voteGuard.tick(raft);
                 failover.tick(raft);
             }
             case Input.Campaign() -> raft.campaign();
             case Input.Received received -> receive(received);
             case Input.SnapshotReceived(var message) -> restore(message);
+            case Input.MemberList(long member, var members) -> {
+                var held = voteGuard.onMemberList(member, members);
+                if (held != null) {
+                    stepMessage(held);
+                }
+            }
+            case Input.MemberListFailed(long member, var error) -> voteGuard.onMemberListFailed(member, error);
             case Input.Unreachable(long member) -> raft.reportUnreachable(member);
             case Input.Disconnected(long member) -> failover.onDisconnected(raft, member);
             case Input.SnapshotDelivered(long member, boolean delivered) -> {
@@ -373,6 +392,9 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
     }
 
     private void stepMessage(Message message) {
+        if (!voteGuard.admits(message)) {
+            return;
+        }
         if (message instanceof Message.TimeoutNow timeoutNow && timeoutNow.term() == state.status.term()) {
             RaftLogger.receivedTimeoutNow(raft.status(), timeoutNow.from());
         }
@@ -483,7 +505,10 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
     // Reads
 
     private void requestReadIndexes() {
-        reads.requestReadIndex(time.nanos(), requestIds::next, raft::readIndex);
+        // A member publishes itself after its first read.
+        if (voteGuard.isSettled()) {
+            reads.requestReadIndex(time.nanos(), requestIds::next, raft::readIndex);
+        }
     }
 
     // Ready handling

@@ -6,6 +6,7 @@ import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.bootstrap.Bootstrap;
+import dev.cetera.node.bootstrap.LogMarker;
 import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.HardState;
@@ -38,6 +39,9 @@ public final class WalWriter implements Loop.BatchHandler<WalWriter.Task> {
 
         /// Writes a buffered commit index to the file, without a sync, for tools that read the WAL of a running member.
         record Flush() implements Task {}
+
+        /// Changes the [LogMarker], before any later write becomes durable.
+        record Mark(LogMarker.State state) implements Task {}
     }
 
     /// The WAL writer's outputs to the rest of the member. No method blocks.
@@ -58,6 +62,7 @@ public final class WalWriter implements Loop.BatchHandler<WalWriter.Task> {
 
     private final Wal wal;
     private final Snapshots snapshots;
+    private final LogMarker logMarker;
     private final Effects effects;
     private final RaftTransport transport;
     private final TimeSource time;
@@ -81,6 +86,7 @@ public final class WalWriter implements Loop.BatchHandler<WalWriter.Task> {
         this.syncs = syncs;
         this.wal = opened.wal();
         this.snapshots = opened.snapshots();
+        this.logMarker = opened.logMarker();
         this.newestSnapshotIndex = newestSnapshot.index();
         this.effects = effects;
         this.transport = environment.transport();
@@ -119,6 +125,7 @@ public final class WalWriter implements Loop.BatchHandler<WalWriter.Task> {
                     wal.flush();
                     buffered = false;
                 }
+                case Task.Mark(var state) -> logMarker.store(state);
                 case Task.RecordSnapshot(var meta) -> {
                     var mark = new Wal.SnapshotMark(meta.index(), meta.term());
                     // A newer snapshot may have arrived from the leader in the meantime.

@@ -272,6 +272,11 @@ public final class InMemoryCluster implements AutoCloseable {
         }
 
         @Override
+        public List<dev.cetera.cluster.Member> knownRemotes() {
+            return List.copyOf(from.remotes);
+        }
+
+        @Override
         public boolean supportsFailover(long member) {
             return announcesFailover;
         }
@@ -370,6 +375,9 @@ public final class InMemoryCluster implements AutoCloseable {
 
     /// The members that respond to peer requests.
     public Predicate<TestMember> respondsToPeers = _ -> true;
+
+    /// The members that respond to a request for their member list.
+    public Predicate<TestMember> listsMembers = _ -> true;
 
     /// By peer URL, the responses to a request for a report.
     public final Map<String, MemberReport> reports = new LinkedHashMap<>();
@@ -635,7 +643,7 @@ public final class InMemoryCluster implements AutoCloseable {
         @Override
         public CompletableFuture<ClusterView> members(String peerUrl) {
             for (var testMember : members.values()) {
-                if (testMember.engine != null && testMember.peerUrl.equals(peerUrl)) {
+                if (testMember.engine != null && testMember.peerUrl.equals(peerUrl) && listsMembers.test(testMember)) {
                     return CompletableFuture.completedFuture(new ClusterView(
                             testMember.state().clusterId(),
                             testMember.state().membership().members()));
