@@ -118,6 +118,16 @@ final class ClientPort implements AutoCloseable {
         return registry;
     }
 
+    /// Refuses requests with the reason, once the member waits for others because it has lost its data. They would
+    /// otherwise hang for as long as that lasts.
+    void explainAbstention(Node node) {
+        node.health().addListener(() -> {
+            if (node.health().abstentionWait() != null) {
+                port.refuse(OpsRoutes.notServing(node, metrics));
+            }
+        });
+    }
+
     /// Starts to serve requests.
     ///
     /// @param registry the result of [#register]

@@ -138,6 +138,7 @@ final class MemberServer {
             services.reportDefragmentation();
         }
         var registry = clients.register(services, node);
+        clients.explainAbstention(node);
         peers.serve(running, services);
         var watcher = new RecoveryWatcher(DiskMember.memberConfig(config), node, peers.clientListener(), onFatal);
         recoveryWatcher = watcher;

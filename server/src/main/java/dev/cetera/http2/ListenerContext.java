@@ -45,4 +45,9 @@ public record ListenerContext(
     public boolean isPeerPort() {
         return endpoint.equals("peer");
     }
+
+    /// Returns whether a client port reads requests only to refuse them.
+    public boolean isRefusing() {
+        return !isPeerPort() && readGate.isOpen() && !grpcGate.isOpen();
+    }
 }

@@ -88,6 +88,10 @@ public final class MuxListener implements AutoCloseable {
     private final List<Server> servers;
     private final List<SocketAddress> socketFiles;
     private final CompletableFuture<HttpRouter> routerFuture;
+
+    /// Completes when connections may be read, with the router that serves them until [#serve].
+    private final CompletableFuture<HttpRouter> firstRouter;
+
     private final DeferredRegistry services;
     /// The HTTP/1.1 connections, which gRPC does not track or close.
     private final ChannelGroup httpConnections;
@@ -149,7 +153,9 @@ public final class MuxListener implements AutoCloseable {
             List<Server> servers,
             ListenerContext context,
             CompletableFuture<HttpRouter> routerFuture,
+            CompletableFuture<HttpRouter> firstRouter,
             DeferredRegistry services) {
+        this.firstRouter = firstRouter;
         this.servers = servers;
         this.socketFiles = addresses.stream()
                 .map(Address::socket)
@@ -194,12 +200,12 @@ public final class MuxListener implements AutoCloseable {
             throws BindFailure {
         var routerFuture = new CompletableFuture<HttpRouter>();
         var services = new DeferredRegistry();
-        var gate = new ConnectionGate(routerFuture);
+        var firstRouter = new CompletableFuture<HttpRouter>();
         var context = new ListenerContext(
                 "client",
-                gate,
-                () -> routerFuture.getNow(null),
-                gate,
+                new ConnectionGate(firstRouter),
+                () -> routerFuture.getNow(firstRouter.getNow(null)),
+                new ConnectionGate(routerFuture),
                 frontHandlers,
                 timeouts,
                 Connections.newGroup(),
@@ -215,7 +221,7 @@ public final class MuxListener implements AutoCloseable {
                 address -> builder(eventLoops, address, maxMessageBytes, keepAlive, context, services)
                         .workerEventLoopGroup(eventLoops.clientLoops())
                         .addStreamTracerFactory(tracerFactory));
-        return new MuxListener(addresses, servers, context, routerFuture, services);
+        return new MuxListener(addresses, servers, context, routerFuture, firstRouter, services);
     }
 
     /// Binds all peer addresses. Until [#serve], gRPC connections wait and HTTP/1.1 requests follow
@@ -237,9 +243,10 @@ public final class MuxListener implements AutoCloseable {
         var routerFuture = new CompletableFuture<HttpRouter>();
         var services = new DeferredRegistry();
         var startupRouter = startupPolicy.router(routerFuture, release);
+        var firstRouter = CompletableFuture.completedFuture(startupRouter);
         var context = new ListenerContext(
                 "peer",
-                new ConnectionGate(CompletableFuture.completedFuture(startupRouter)),
+                new ConnectionGate(firstRouter),
                 () -> routerFuture.getNow(startupRouter),
                 new ConnectionGate(routerFuture),
                 frontHandlers,
@@ -255,7 +262,7 @@ public final class MuxListener implements AutoCloseable {
                 addresses,
                 address -> builder(eventLoops, address, maxMessageBytes, NO_PINGS, context, services)
                         .workerEventLoopGroup(eventLoops.peerLoops()));
-        return new MuxListener(addresses, servers, context, routerFuture, services);
+        return new MuxListener(addresses, servers, context, routerFuture, firstRouter, services);
     }
 
     /// Returns a server builder with everything configured except the worker event loops.
@@ -334,6 +341,13 @@ public final class MuxListener implements AutoCloseable {
     public void serve(HandlerRegistry registry, HttpRouter router) {
         services.registry = registry;
         routerFuture.complete(router);
+        firstRouter.complete(router);
+    }
+
+    /// Ends the wait of a client port's connections until [#serve]: `refusal` responds to every HTTP/1.1 request, and
+    /// HTTP/2 connections are closed. Only the first call has an effect.
+    public void refuse(HttpRouter.Handler refusal) {
+        firstRouter.complete(new HttpRouter(Map.of("/", refusal)));
     }
 
     /// Returns the TCP addresses in the configured order.

@@ -73,7 +73,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
                 return TlsDetector.of(
                         address.security(),
                         context,
-                        Protocols.HTTP_1_AND_2,
+                        context.isRefusing() ? Protocols.HTTP_1 : Protocols.HTTP_1_AND_2,
                         session -> new ProtocolDetector(
                                 grpcHandler, context, session, address.options().protocols(), minPingNanos));
             }
@@ -128,6 +128,8 @@ final class ProtocolDetector extends ByteToMessageDecoder {
                 var _ = ctx.close(); // cleartext HTTP/2 is for gRPC only
             } else if (context.grpcGate().isOpen()) {
                 switchToGrpc(ctx);
+            } else if (!context.isPeerPort()) {
+                var _ = ctx.close(); // a gRPC client would send a share of its calls to any port that responds
             } else {
                 context.grpcGate().hold(ctx.channel());
                 context.grpcGate().whenOpen(ctx.channel(), () -> switchToGrpc(ctx));
@@ -180,8 +182,17 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         while (!ctx.equals(pipeline.lastContext())) {
             pipeline.removeLast();
         }
-        var handlers = HttpPipeline.handlers(
-                context.router(), context.handlers().get(), context.timeouts().requestMillis());
+        long requestMillis = context.timeouts().requestMillis();
+        // A connection without the front handlers is closed at its first request after the refusals have ended.
+        var handlers = context.isRefusing()
+                ? HttpPipeline.handlers(
+                        () -> {
+                            var router = context.router().get();
+                            return context.isRefusing() ? router : null;
+                        },
+                        List.of(),
+                        requestMillis)
+                : HttpPipeline.handlers(context.router(), context.handlers().get(), requestMillis);
         for (var handler : handlers.reversed()) {
             pipeline.addAfter(ctx.name(), null, handler);
         }

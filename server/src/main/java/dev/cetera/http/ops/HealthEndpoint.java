@@ -58,6 +58,8 @@ final class HealthEndpoint implements HttpRouter.Handler {
             reply.accept(unhealthy(reason(alarm.getAlarm())));
         } else if (isSerializable) {
             ProbeReads.serializable(node, error -> reply.accept(error == null ? healthy() : readFailed(error)));
+        } else if (node.health().abstentionWait() != null) {
+            reply.accept(notServing());
         } else if (diskError != null) {
             LOG.warning("/health error; " + diskError + " (status code 503)");
             reply.accept(unhealthy("DISK FULL"));
@@ -74,6 +76,15 @@ final class HealthEndpoint implements HttpRouter.Handler {
                     error -> reply.accept(error.map(this::readFailed).orElseGet(this::readSucceeded)));
             ProbeReads.linearizable(node, Probes::isHealthy, error -> result.complete(Optional.ofNullable(error)));
         }
+    }
+
+    /// Returns the response of a member that has yet to serve clients. It has a reason at every release, because it may
+    /// last until an operator acts.
+    Response notServing() {
+        metrics.server.healthFailures.increment();
+        var wait = node.health().abstentionWait();
+        var reason = wait == null ? "NOT SERVING" : "NOT VOTING: this member is " + wait;
+        return Response.error(503, "{\"health\":\"false\",\"reason\":" + GoJson.quote(reason) + "}");
     }
 
     private Response readSucceeded() {

@@ -44,6 +44,12 @@ public final class OpsRoutes {
                         new LogLevelEndpoint(onLogLevelChange)));
     }
 
+    /// Returns the handler for all client requests to a member that abstains. It responds as its `/health` does.
+    public static HttpRouter.Handler notServing(Node node, Metrics metrics) {
+        var health = new HealthEndpoint(node, metrics, () -> false);
+        return (_, reply) -> reply.accept(health.notServing());
+    }
+
     /// Adds the routes of `--enable-pprof`.
     public static HttpRouter withPprof(HttpRouter router) {
         return router.with(Map.of(PprofEndpoint.ROOT, new PprofEndpoint()));
