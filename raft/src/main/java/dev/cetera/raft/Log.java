@@ -440,6 +440,16 @@ final class Log {
         return hasConfChange(applied + 1, committed);
     }
 
+    /// Returns the index before the first uncommitted configuration change, or the last index if there is none.
+    long lastIndexBeforeUncommittedConfChange() {
+        for (long index = committed() + 1; index <= Math.min(lastIndex(), lastConfChangeIndex); index++) {
+            if (entryAt(index).type() != EntryType.NORMAL) {
+                return index - 1;
+            }
+        }
+        return lastIndex();
+    }
+
     /// Returns whether an uncompacted entry from `from` to `to`, inclusive, is a configuration change.
     boolean hasConfChange(long from, long to) {
         if (from <= evicted && outline.hasConfChange(from, to)) {

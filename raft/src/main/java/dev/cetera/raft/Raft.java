@@ -867,6 +867,11 @@ public final class Raft {
         return log.lastIndex();
     }
 
+    /// Returns the index before the first uncommitted configuration change, or the last index if there is none.
+    public long lastIndexBeforeUncommittedConfChange() {
+        return log.lastIndexBeforeUncommittedConfChange();
+    }
+
     /// Returns the index of the first entry that is not evicted, or the last index plus one if there is none.
     public long firstIndexInMemory() {
         return log.evicted() + 1;

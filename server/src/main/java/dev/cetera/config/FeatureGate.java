@@ -44,6 +44,12 @@ public enum FeatureGate {
             null,
             Support.SETTING,
             "Hide a failed member, a slow disk or a cut link from clients. If off, clients wait as with etcd."),
+    RECOVERY_REVISION_BUMP(
+            "ForceNewClusterBumpRevision",
+            true,
+            null,
+            Support.SETTING,
+            "Raise the revision by 1,000,000,000 and mark it as compacted if --force-new-cluster removes another voter."),
     SET_MEMBER_LOCAL_ADDR(
             "SetMemberLocalAddr", false, null, Support.SETTING, "Connect to peers from the advertised peer address."),
     TXN_MODE_WRITE_WITH_SHARED_BUFFER(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -59,7 +60,13 @@ final class FlagReferenceTest {
         for (var gate : FeatureGate.values()) {
             var ignoredNote = gate.support == FlagSpec.Support.IGNORED ? " Has no effect in this version." : "";
             out.append("| `" + gate.gateName + "` | `" + gate.beta + "` | " + gate.help
-                    + (gate == FeatureGate.DIVERGENCE_CHECK || gate == FeatureGate.FAST_FAILOVER ? " Cetera only." : "")
+                    + (EnumSet.of(
+                                            FeatureGate.DIVERGENCE_CHECK,
+                                            FeatureGate.FAST_FAILOVER,
+                                            FeatureGate.RECOVERY_REVISION_BUMP)
+                                    .contains(gate)
+                            ? " Cetera only."
+                            : "")
                     + ignoredNote + " |\n");
         }
         out.append("\n## Obsolete\n\nThese flags of old etcd releases are ignored with a warning:\n\n");

@@ -75,6 +75,16 @@ public record PeerState(@Nullable MemberReport report, String error, String list
         return report == null ? 0 : Math.max(report.getCommitIndex(), report.getAppliedIndex());
     }
 
+    /// Returns the index of the last entry that a recovery would keep, or 0 if it is unknown.
+    public long lastIndex() {
+        return report == null ? 0 : report.getLastIndex();
+    }
+
+    /// Returns the term at [#lastIndex].
+    public long lastTerm() {
+        return report == null ? 0 : report.getLastTerm();
+    }
+
     /// Describes a failed query, as the predicate of a sentence about the member.
     public String describeFailure() {
         return (mayBeRunning()

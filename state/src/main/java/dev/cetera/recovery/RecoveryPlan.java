@@ -19,6 +19,10 @@ import org.jspecify.annotations.Nullable;
 /// @param peers the states of the other members, by listed ID
 /// @param revisionBump 0 to keep the revision
 public record RecoveryPlan(MemberReport self, List<Member> members, Map<Long, PeerState> peers, long revisionBump) {
+    /// The amount by which a recovery raises the revision unless the operator chooses another. It exceeds what the lost
+    /// members can have written.
+    public static final long DEFAULT_REVISION_BUMP = 1_000_000_000;
+
     public RecoveryPlan {
         members = List.copyOf(members);
         peers = Map.copyOf(peers);
@@ -30,7 +34,7 @@ public record RecoveryPlan(MemberReport self, List<Member> members, Map<Long, Pe
             return obstacle();
         }
         var best = mostAdvanced();
-        var reason = commitIndex(best) > PeerState.of(self).commitIndex()
+        var reason = byProgress().compare(PeerState.of(self), stateOf(best)) < 0
                 ? " is more advanced"
                 : self.getDiverged() ? " has not diverged" : " is equally advanced, and has the lower ID";
         return name(best) + reason + "; run this command on its data directory";
@@ -45,9 +49,14 @@ public record RecoveryPlan(MemberReport self, List<Member> members, Map<Long, Pe
         if (members.stream().noneMatch(this::isSelf)) {
             return "this member was removed, or has never caught up with its cluster; use another survivor";
         }
+        if (self.getAbstains() && self.getLastTerm() <= 1) {
+            return "this member has lost its data; use another survivor or a backup";
+        }
         long voters = members.stream().filter(member -> !member.learner()).count();
-        long surviving =
-                survivors().stream().filter(member -> !member.learner()).count();
+        // One of two voters votes for the other even while it abstains.
+        long surviving = survivors().stream()
+                .filter(member -> !member.learner() && (voters == 2 || !abstains(member)))
+                .count();
         if (2 * surviving > voters) {
             return surviving + " of " + voters + " voters have their data, which is a quorum; no recovery is needed";
         }
@@ -119,11 +128,15 @@ public record RecoveryPlan(MemberReport self, List<Member> members, Map<Long, Pe
             members.stream()
                     .filter(member -> !isSelf(member))
                     .forEach(member -> lines.add(name(member) + " is removed."));
-            lines.add("Writes after index " + commitIndex(best) + " are lost, even if they were acknowledged.");
+            lines.add("Writes after index " + lastIndex(best) + " are lost, even if they were acknowledged.");
+            if (lastIndex(best) > commitIndex(best)) {
+                lines.add("Those after index " + commitIndex(best)
+                        + " are kept, although their clients may have had a timeout.");
+            }
             lines.add(
                     revisionBump > 0
                             ? "The revision rises by " + revisionBump + " and is marked as compacted."
-                            : "Their revisions are used again. If clients watch or cache keys, add --bump-revision and --mark-compacted.");
+                            : "Their revisions are used again. If clients watch keys or use revisions for fencing, omit --bump-revision=0.");
             lines.add(
                     "Members that do not respond must stay off while they have their data, or they may form a second cluster.");
             lines.add(
@@ -148,6 +161,10 @@ public record RecoveryPlan(MemberReport self, List<Member> members, Map<Long, Pe
             long index = commitIndex(member);
             return (isSelf(member) ? "this member" : "responds")
                     + (index > 0 ? ", committed up to index " + index : "")
+                    + (report.getLastIndex() > index
+                            ? ", stored up to index " + report.getLastIndex() + " of term " + report.getLastTerm()
+                            : "")
+                    + (report.getAbstains() ? ", has lost its data and does not vote" : "")
                     + (report.getDiverged() ? ", diverged" : "");
         }
         return switch (report.getState()) {
@@ -175,10 +192,28 @@ public record RecoveryPlan(MemberReport self, List<Member> members, Map<Long, Pe
         return survivors().stream()
                 .min(Comparator.comparing((Member member) ->
                                 requireNonNull(report(member)).getDiverged())
-                        .thenComparing(this::commitIndex, Comparator.reverseOrder())
+                        .thenComparing(this::stateOf, byProgress().reversed())
                         .thenComparing(member -> !isSelf(member) && isEtcd(requireNonNull(report(member))))
                         .thenComparing(Member::id, Long::compareUnsigned))
                 .orElseThrow();
+    }
+
+    /// Compares logs as an election does, because a member learns of a commit late, and stores it later still. etcd
+    /// reports no last entry, and beside it the commit indexes are all that can be compared.
+    private Comparator<PeerState> byProgress() {
+        return survivors().stream()
+                        .filter(member -> !abstains(member))
+                        .allMatch(member -> stateOf(member).lastIndex() > 0)
+                ? Comparator.comparingLong(PeerState::lastTerm).thenComparingLong(PeerState::lastIndex)
+                : Comparator.comparingLong(PeerState::commitIndex);
+    }
+
+    private boolean abstains(Member survivor) {
+        return requireNonNull(report(survivor)).getAbstains();
+    }
+
+    private long lastIndex(Member member) {
+        return Math.max(stateOf(member).lastIndex(), commitIndex(member));
     }
 
     /// For etcd, this is known only if its metrics were read.

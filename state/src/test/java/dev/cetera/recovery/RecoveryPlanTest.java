@@ -1,11 +1,14 @@
 package dev.cetera.recovery;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.cluster.Member;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -75,6 +78,61 @@ class RecoveryPlanTest {
         assertPrecedes(running(2).setCommitIndex(101), running(1));
         assertPrecedes(running(2), running(1).setCommitIndex(101).setDiverged(true));
         assertPrecedes(running(1).setDiverged(true), running(2).setDiverged(true));
+    }
+
+    @Test
+    void logsAreComparedByTermAndIndexIfAllSurvivorsReportThem() {
+        assertPrecedes(withLog(2, 3, 105), withLog(1, 3, 104).setCommitIndex(103));
+        assertPrecedes(withLog(2, 4, 101), withLog(1, 3, 150));
+        assertPrecedes(running(2).setCommitIndex(101), withLog(1, 3, 150));
+        assertThat(plan(
+                                5,
+                                withLog(1, 3, 105),
+                                2,
+                                PeerState.of(withLog(2, 3, 100).build()))
+                        .describe())
+                .contains("stored up to index 105 of term 3", "Writes after index 105 are lost");
+    }
+
+    @Test
+    void exactlyOneOfTheSurvivorsThatSeeEachOtherRecovers() {
+        var random = new Random(1);
+        var members = LongStream.rangeClosed(1, 7)
+                .mapToObj(id -> Member.of(id, List.of("http://m" + id), "m" + id))
+                .toList();
+        for (int run = 0; run < 1_000; run++) {
+            var states = new HashMap<Long, PeerState>();
+            for (long id = 1; id <= 3; id++) {
+                var report = random.nextInt(4) == 0
+                        ? running(id)
+                        : withLog(id, 2 + random.nextInt(2), 102 + random.nextInt(2))
+                                .setAbstains(random.nextInt(5) == 0);
+                states.put(
+                        id,
+                        PeerState.of(
+                                report.setCommitIndex(100 + random.nextInt(3)).build()));
+            }
+            assertThat(states.values())
+                    .filteredOn(self -> new RecoveryPlan(requireNonNull(self.report()), members, states, 0)
+                            .refusal()
+                            .isEmpty())
+                    .as("%s", states)
+                    .hasSize(1);
+        }
+    }
+
+    @Test
+    void emptiedMemberCompletesNoQuorumButThatOfTwoVoters() {
+        var emptied = withLog(2, 1, 3).setCommitIndex(3).setAbstains(true);
+        var plan = plan(3, withLog(1, 2, 100), 2, PeerState.of(emptied.build()));
+        assertThat(plan.refusal()).isEmpty();
+        assertThat(plan.describe()).contains("has lost its data and does not vote");
+        assertThat(plan(2, emptied).refusal()).contains("2 of 2 voters");
+        assertThat(plan(3, emptied, 1, new PeerState(null, "", "")).refusal()).contains("has lost its data");
+    }
+
+    private static MemberReport.Builder withLog(long id, long lastTerm, long lastIndex) {
+        return running(id).setLastTerm(lastTerm).setLastIndex(lastIndex);
     }
 
     private static void assertPrecedes(MemberReport.Builder chosen, MemberReport.Builder other) {

@@ -8,6 +8,7 @@ import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.LockKind;
 import dev.cetera.disk.OpenMode;
+import dev.cetera.recovery.RecoveryFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -92,6 +93,11 @@ public record DataDirectory(Path path, Path wal) {
     boolean hasAutopilot() {
         return Files.exists(path.resolve("member/autopilot-history"))
                 || !autopilotState().isEmpty();
+    }
+
+    /// Returns whether its member has lost its data, and has yet to catch up.
+    boolean hasLostLog() {
+        return Files.exists(path.resolve("member").resolve(RecoveryFiles.LOST_LOG));
     }
 
     private void requireDirectory(Path directory, String hint) throws CommandException, IOException {

@@ -14,6 +14,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -61,7 +62,11 @@ final class DirectoryChecks {
         } else if (!members.isEmpty()) {
             compareHashes(members, scratch, findings);
             compareRevisions(members, findings);
-            checkReplicatedState(Collections.max(members, Recovery.BY_PROGRESS), findings);
+            checkReplicatedState(
+                    Collections.max(
+                            members,
+                            Comparator.comparingLong(member -> member.log().commitIndex())),
+                    findings);
             if (findings.target() == null) {
                 Recovery.report(members, findings);
             }

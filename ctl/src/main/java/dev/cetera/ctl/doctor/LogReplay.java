@@ -81,6 +81,8 @@ final class LogReplay {
         // sole voter.
         long knownCommitIndex = Math.max(wal.hardState().commit(), backend.consistentIndex());
         long commitIndex = snapshotMeta.index();
+        long recoverableIndex = snapshotMeta.index();
+        long recoverableTerm = snapshotMeta.term();
         for (var entry : wal.entries()) {
             boolean isCommitted = entry.index() == commitIndex + 1
                     && (entry.index() <= knownCommitIndex || confState.voters().equals(List.of(id)));
@@ -89,12 +91,21 @@ final class LogReplay {
                 commitIndex = entry.index();
                 recordConfiguration(commitIndex);
             }
+            // etcd leaves entries of an older term in the WAL after a leader's snapshot.
+            if (entry.index() == recoverableIndex + 1
+                    && entry.term() >= recoverableTerm
+                    && (isCommitted || entry.type() == EntryType.NORMAL)) {
+                recoverableIndex = entry.index();
+                recoverableTerm = entry.term();
+            }
         }
         var lastEntry = wal.entries().isEmpty() ? null : wal.entries().getLast();
         var summary = new Log(
                 commitIndex,
                 lastEntry == null ? snapshotMeta.term() : lastEntry.term(),
                 lastEntry == null ? snapshotMeta.index() : lastEntry.index(),
+                recoverableTerm,
+                recoverableIndex,
                 v2Entries,
                 customV2Entries,
                 newerEntries);

@@ -9,13 +9,12 @@ import java.util.List;
 
 /// Chooses the directory from which a cluster without a quorum should be rebuilt, and writes the steps. Stateless.
 final class Recovery {
-    /// Orders members by commit index first, because a recovery keeps only the entries that a member
-    /// knows to be committed.
-    static final Comparator<StoppedMember> BY_PROGRESS = Comparator.comparing(
+    /// Orders members by the entries that a recovery keeps, as `cluster recover` does.
+    private static final Comparator<StoppedMember> BY_PROGRESS = Comparator.comparing(
             StoppedMember::log,
-            Comparator.comparingLong(StoppedMember.Log::commitIndex)
-                    .thenComparingLong(StoppedMember.Log::lastTerm)
-                    .thenComparingLong(StoppedMember.Log::lastIndex));
+            Comparator.comparingLong(StoppedMember.Log::recoverableTerm)
+                    .thenComparingLong(StoppedMember.Log::recoverableIndex)
+                    .thenComparingLong(StoppedMember.Log::commitIndex));
 
     /// A placeholder for the flags that a directory does not record, such as listen URLs and TLS files.
     private static final String OTHER_FLAGS = "OTHER_FLAGS";
@@ -38,16 +37,20 @@ final class Recovery {
         }
         var voters = best.configuration().confState().voters();
         long presentVoters = usable.stream()
+                .filter(member -> voters.size() == 2 || !member.directory().hasLostLog())
                 .map(StoppedMember::id)
                 .distinct()
                 .filter(voters::contains)
                 .count();
         var message = new StringBuilder(best.directory().path().toString())
-                .append(members.size() == 1 ? " is committed" : " is the most advanced usable directory, committed")
-                .append(" up to index " + best.log().commitIndex());
+                .append(
+                        members.size() == 1
+                                ? " has the writes"
+                                : " is the most advanced usable directory, with the writes")
+                .append(" up to index " + best.log().recoverableIndex());
         for (var other : members) {
             if (!other.directory().equals(best.directory())) {
-                message.append("; " + other.name() + " up to " + other.log().commitIndex());
+                message.append("; " + other.name() + " up to " + other.log().recoverableIndex());
             }
         }
         var steps = new ArrayList<String>();
@@ -58,15 +61,7 @@ final class Recovery {
         } else {
             steps.add("# Continue only if a majority of the " + voters.size() + " voters is lost for good.");
         }
-        long discardedEntries = usable.stream()
-                        .mapToLong(member -> member.log().lastIndex())
-                        .max()
-                        .orElseThrow()
-                - best.log().commitIndex();
-        steps.add("# Writes after index " + best.log().commitIndex() + " are lost, even acknowledged ones"
-                + (discardedEntries > 0
-                        ? "; these directories hold up to " + discardedEntries + " such entries."
-                        : "."));
+        steps.add("# Writes after index " + best.log().recoverableIndex() + " are lost, even acknowledged ones.");
         if (findings.isUnsafe(Findings.CLUSTER, Check.HASH_MISMATCH, Check.REVISION_MISMATCH)) {
             steps.add("# The directories differ in their keys, and it is not known which one is correct.");
         }

@@ -43,9 +43,20 @@ record StoppedMember(
     /// A summary of the WAL. The counts cover all entries after the snapshot, committed or not.
     ///
     /// @param commitIndex the last index that is known to be committed
+    /// @param recoverableTerm the term at `recoverableIndex`
+    /// @param recoverableIndex the last index that a recovery keeps: the one before the first uncommitted change of
+    ///     members, or else `lastIndex`
     /// @param customV2Entries the v2 entries that do not publish a member's attributes or the cluster version
     /// @param newerEntries the entries that only releases after the target can apply
-    record Log(long commitIndex, long lastTerm, long lastIndex, int v2Entries, int customV2Entries, int newerEntries) {}
+    record Log(
+            long commitIndex,
+            long lastTerm,
+            long lastIndex,
+            long recoverableTerm,
+            long recoverableIndex,
+            int v2Entries,
+            int customV2Entries,
+            int newerEntries) {}
 
     /// Reads a data directory.
     ///

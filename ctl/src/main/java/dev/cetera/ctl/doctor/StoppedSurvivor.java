@@ -66,7 +66,10 @@ public final class StoppedSurvivor {
         var self = running(survivor.id())
                 .setName(survivor.name())
                 .setClusterID(survivor.clusterId())
-                .setCommitIndex(survivor.log().commitIndex());
+                .setCommitIndex(survivor.log().commitIndex())
+                .setLastTerm(survivor.log().recoverableTerm())
+                .setLastIndex(survivor.log().recoverableIndex())
+                .setAbstains(directory.hasLostLog());
         return new RecoveryPlan(self.build(), members, peers, revisionBump);
     }
 

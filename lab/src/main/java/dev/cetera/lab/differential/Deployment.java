@@ -104,7 +104,11 @@ final class Deployment implements AutoCloseable {
                 int survivor = members.iterator().next();
                 processes.terminate(survivor);
                 killAll();
-                start(survivor, List.of("--force-new-cluster"));
+                start(
+                        survivor,
+                        server(survivor).isCetera()
+                                ? List.of("--force-new-cluster", "--feature-gates=ForceNewClusterBumpRevision=false")
+                                : List.of("--force-new-cluster"));
             }
         }
     }

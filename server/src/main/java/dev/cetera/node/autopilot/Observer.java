@@ -92,6 +92,12 @@ public final class Observer {
         if (FeatureGate.FAST_FAILOVER.isEnabled(config.settings())) {
             report.setLeaderPriority(Math.toIntExact(config.settings().get(MemberSetting.LEADER_PRIORITY)));
         }
+        long commitIndex =
+                Math.max(state.status().commit(), state.machine().backend().consistentIndex());
+        // The backend may know of a commit that raft does not, and a recovery then keeps more.
+        if (state.recoverableIndex() >= commitIndex) {
+            report.setLastIndex(state.recoverableIndex()).setLastTerm(state.recoverableTerm());
+        }
         return report.setState(MemberReport.State.RUNNING)
                 .setID(state.memberId())
                 .setName(config.name())
@@ -100,8 +106,8 @@ public final class Observer {
                 .setAutopilot(config.settings().get(MemberSetting.AUTOPILOT))
                 .setLeader(state.status().leader())
                 .setAppliedIndex(state.appliedIndex())
-                .setCommitIndex(Math.max(
-                        state.status().commit(), state.machine().backend().consistentIndex()))
+                .setCommitIndex(commitIndex)
+                .setAbstains(state.health().abstains())
                 .setClientCertificates(peerClient.clientCertificates())
                 .setDiverged(state.divergence() != null)
                 .setBackendBytes(state.machine().backend().size())

@@ -31,6 +31,8 @@ import org.jspecify.annotations.Nullable;
 /// 4. It raises the revision.
 /// 5. It writes `recovery-result`, and deletes `recovery`.
 ///
+/// A `--force-new-cluster` that removes another voter has no plan, and enters at step 2.
+///
 /// @param commitIndex the member's commit index when it found that there is no quorum
 /// @param revisionBump 0 to keep the revision
 /// @param targetRevision the raised revision, or 0 until it is known
@@ -100,10 +102,13 @@ public record AcceptedRecovery(
         return begun;
     }
 
+    static long knownCommitIndex(RecoveredState recovered, StateMachine machine) {
+        return Math.max(recovered.hardState().commit(), machine.backend().consistentIndex());
+    }
+
     private String findConflict(Wal.Metadata ids, RecoveredState recovered, StateMachine machine, PeerClient client)
             throws IOException {
-        long knownCommitIndex =
-                Math.max(recovered.hardState().commit(), machine.backend().consistentIndex());
+        long knownCommitIndex = knownCommitIndex(recovered, machine);
         // The recovery's own removals raise the index too, and reach the log before the backend.
         boolean hasRemovals = begun && ForceNewCluster.isOnlyMemberInLog(ids.nodeId(), recovered, machine);
         if (knownCommitIndex > commitIndex && !hasRemovals) {

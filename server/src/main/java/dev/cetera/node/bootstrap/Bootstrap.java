@@ -31,6 +31,7 @@ import dev.cetera.raft.RecoveredState;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.raftpb.RaftCodec;
+import dev.cetera.recovery.RecoveryPlan;
 import dev.cetera.schema.Backend;
 import dev.cetera.snap.Snapshots;
 import dev.cetera.v2.V2FormatException;
@@ -513,14 +514,22 @@ public final class Bootstrap {
         return new RecoveredState(state, meta, List.of(), meta.index());
     }
 
-    private static RecoveredState forceNewCluster(
+    private RecoveredState forceNewCluster(
             Wal wal, long memberId, long clusterId, RecoveredState previous, StateMachine machine) throws IOException {
         var forced = ForceNewCluster.force(
                 memberId, previous, machine.backend().consistentIndex(), machine.members(), machine.membershipIndex());
+        if (recovery == null
+                && forced.removesVoter()
+                && FeatureGate.RECOVERY_REVISION_BUMP.isEnabled(config.settings())) {
+            // Stored first: once the WAL has the removals, the next start would find no other voter.
+            recovery = new AcceptedRecovery(
+                    AcceptedRecovery.knownCommitIndex(previous, machine), RecoveryPlan.DEFAULT_REVISION_BUMP);
+            recovery.write(disk, config.memberDir());
+        }
         var recovered = forced.recovered();
         wal.append(recovered.hardState(), forced.appended());
         wal.sync();
-        ForceNewCluster.logRestart(memberId, clusterId, recovered.hardState().commit());
+        ForceNewCluster.logRestart(memberId, clusterId, previous, forced);
         return recovered;
     }
 

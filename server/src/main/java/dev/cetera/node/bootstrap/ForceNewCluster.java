@@ -22,10 +22,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
-/// Turns a member that has lost its quorum into a single-member cluster. It keeps the entries known to be committed,
-/// discards the rest, and appends entries, treated as committed, that remove all other members. A learner
-/// promotes itself. Immutable.
+/// Turns a member that has lost its quorum into a single-member cluster. It treats its log as committed, and appends
+/// entries that remove all other members. A learner promotes itself. Immutable.
+///
+/// A member stores the commit index late, so the entries after it may have been acknowledged. The log is cut only at an
+/// uncommitted change of members, which could remove this one, and whose effect on a quorum is unknown.
 final class ForceNewCluster {
     /// The peer URL that etcd assigns if the member is not in its own configuration.
     private static final String DEFAULT_PEER_URL = "http://localhost:2380";
@@ -37,7 +40,8 @@ final class ForceNewCluster {
     /// The state from which the member continues.
     ///
     /// @param appended the entries to append to the WAL; not yet persisted
-    record Result(RecoveredState recovered, List<Entry> appended) {}
+    /// @param removesVoter whether they remove another voter, which may have had later writes
+    record Result(RecoveredState recovered, List<Entry> appended, boolean removesVoter) {}
 
     /// Computes the state of the single-member cluster.
     ///
@@ -62,15 +66,11 @@ final class ForceNewCluster {
         }
         for (var entry : recoveredState.entries()) {
             // Entries persisted while this member is the only voter are committed, and may have been acknowledged.
-            if (entry.index() > knownCommitIndex && !isOnlyVoter(memberId, conf)) {
+            if (entry.type() != EntryType.NORMAL && entry.index() > knownCommitIndex && !isOnlyVoter(memberId, conf)) {
                 break;
             }
             keptEntries.add(entry);
             conf = entry.index() <= membershipIndex ? conf : confStateAfter(conf, entry, membership);
-        }
-        if (keptEntries.size() < recoveredState.entries().size()) {
-            LOG.info("discarding " + (recoveredState.entries().size() - keptEntries.size())
-                    + " uncommitted WAL entries");
         }
         long commitIndex = keptEntries.isEmpty()
                 ? knownCommitIndex
@@ -87,7 +87,9 @@ final class ForceNewCluster {
         return new Result(
                 new RecoveredState(
                         state, recoveredState.snapshot(), recoveredState.evicted(), entries, recoveredState.applied()),
-                appended);
+                appended,
+                Stream.concat(conf.voters().stream(), conf.votersOutgoing().stream())
+                        .anyMatch(id -> id != memberId));
     }
 
     /// Returns whether this is the only member according to both its log and its backend. The backend may list
@@ -183,7 +185,12 @@ final class ForceNewCluster {
         return changes;
     }
 
-    static void logRestart(long memberId, long clusterId, long commit) {
+    static void logRestart(long memberId, long clusterId, RecoveredState previous, Result result) {
+        long commit = result.recovered().hardState().commit();
+        long discarded = previous.lastIndex() - (commit - result.appended().size());
+        if (discarded > 0) {
+            LOG.info("discarding " + discarded + " uncommitted WAL entries");
+        }
         LOG.info("forcing restart of member " + MemberId.text(memberId) + " in cluster " + MemberId.text(clusterId)
                 + " at commit index " + commit);
     }

@@ -109,6 +109,15 @@ public final class MemberState {
         return raft.firstIndexInMemory();
     }
 
+    /// See [RaftState#recoverableIndex].
+    public long recoverableIndex() {
+        return raft.recoverableIndex();
+    }
+
+    public long recoverableTerm() {
+        return raft.recoverableTerm();
+    }
+
     public long appliedIndex() {
         return applied.index();
     }

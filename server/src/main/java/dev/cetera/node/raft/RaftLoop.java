@@ -588,6 +588,9 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
         state.firstIndex = raft.firstIndex();
         state.firstIndexInMemory = raft.firstIndexInMemory();
         state.uncommittedBytes = raft.uncommittedBytes();
+        long recoverableIndex = raft.lastIndexBeforeUncommittedConfChange();
+        state.recoverableTerm = raft.termAt(recoverableIndex);
+        state.recoverableIndex = recoverableIndex;
         state.followsForgottenLeader = raft.followsForgottenLeader();
         state.status = current;
         if (current.role() == previous.role()

@@ -13,6 +13,8 @@ public final class RaftState {
     volatile long firstIndexInMemory;
     volatile long uncommittedBytes;
     volatile long appliedTerm;
+    volatile long recoverableIndex;
+    volatile long recoverableTerm;
     volatile boolean followsForgottenLeader;
     final AppendedRevocations revocations = new AppendedRevocations();
 
@@ -34,6 +36,16 @@ public final class RaftState {
     /// Returns the first index in memory.
     public long firstIndexInMemory() {
         return firstIndexInMemory;
+    }
+
+    /// Returns the index of the last entry that a recovery would keep, or 0 before the loop's first batch.
+    public long recoverableIndex() {
+        return recoverableIndex;
+    }
+
+    /// Returns the term at [#recoverableIndex].
+    public long recoverableTerm() {
+        return recoverableTerm;
     }
 
     /// Returns the size of the uncommitted data that this member appended as leader.

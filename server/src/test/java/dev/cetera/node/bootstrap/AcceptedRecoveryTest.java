@@ -51,8 +51,8 @@ class AcceptedRecoveryTest {
                     var view = survivor.engine().machine().store().view();
                     assertThat(List.of(view.revision(), view.compactRevision()))
                             .as("crash at %d", operation)
-                            .containsOnly(1002L);
-                    assertThat(survivor.get("key")).isEqualTo("value");
+                            .containsOnly(1003L);
+                    assertThat(survivor.get("key")).isEqualTo("uncommitted");
                     assertThat(survivor.state().confState().voters()).containsExactly(survivor.id());
                     assertThat(survivor.disk.exists(survivor.config.memberDir().resolve(RecoveryFiles.ACCEPTED)))
                             .isFalse();

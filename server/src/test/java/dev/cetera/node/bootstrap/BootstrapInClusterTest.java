@@ -23,6 +23,8 @@ import dev.cetera.wal.Wal;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Bootstrap, join, restart and `--force-new-cluster` in a cluster.
 class BootstrapInClusterTest {
@@ -279,7 +281,7 @@ class BootstrapInClusterTest {
     // --force-new-cluster
 
     @Test
-    void forceNewClusterKeepsCommittedEntriesAndIds() throws Exception {
+    void forceNewClusterKeepsUncommittedEntriesAndIdsAndRaisesTheRevision() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var put = cluster.leader().put("key", "value");
             cluster.advanceTime(100);
@@ -300,7 +302,9 @@ class BootstrapInClusterTest {
 
             assertThat(survivor.id()).isEqualTo(id);
             assertThat(survivor.state().clusterId()).isEqualTo(clusterId);
-            assertThat(survivor.get("key")).isEqualTo("value");
+            assertThat(survivor.get("key")).isEqualTo("uncommitted");
+            var view = survivor.engine().machine().store().view();
+            assertThat(List.of(view.revision(), view.compactRevision())).containsOnly(1_000_000_003L);
             assertThat(survivor.state().membership().ids()).containsExactly(id);
             assertThat(survivor.state().confState().voters()).containsExactly(id);
             var secondPut = survivor.put("more", "value");
@@ -313,6 +317,56 @@ class BootstrapInClusterTest {
             cluster.awaitReady();
             assertThat(survivor.state().membership().ids()).containsExactly(id);
             assertThat(survivor.get("more")).isEqualTo("value");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a, true", "a b c, false"})
+    void forceNewClusterKeepsRevisionAndHistoryOfTheOnlyMemberOrWithoutItsGate(String names, boolean gate)
+            throws Exception {
+        try (var cluster = InMemoryCluster.started(names.split(" ", -1))) {
+            var survivor = cluster.leader();
+            survivor.put("key", "value");
+            cluster.advanceTime(100);
+            long compactRevision = survivor.engine().machine().store().view().compactRevision();
+            cluster.members.values().forEach(InMemoryCluster.TestMember::kill);
+
+            survivor.config = survivor.config.withClustering(Clustering.DEFAULTS.withRestart(Clustering.Restart.ALONE));
+            survivor.configure("feature-gates", "ForceNewClusterBumpRevision=" + gate);
+            survivor.start();
+            cluster.awaitReady();
+
+            var view = survivor.engine().machine().store().view();
+            assertThat(List.of(view.revision(), view.compactRevision())).containsExactly(2L, compactRevision);
+        }
+    }
+
+    @Test
+    void noCrashLetsForceNewClusterRemoveAVoterWithoutRaisingTheRevisionOnce() throws Exception {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
+            var survivor = cluster.leader();
+            survivor.put("key", "value");
+            cluster.advanceTime(100);
+            cluster.members.values().forEach(InMemoryCluster.TestMember::kill);
+            survivor.config = survivor.config.withClustering(Clustering.DEFAULTS.withRestart(Clustering.Restart.ALONE));
+            var stopped = survivor.disk.copy();
+            survivor.start();
+            long operations = survivor.disk.operations();
+
+            for (long operation = 1; operation <= operations; operation++) {
+                survivor.disk = stopped.copy();
+                survivor.disk.failAt(operation, Fault.CRASH);
+                try {
+                    survivor.start();
+                } catch (SimulatedCrash _) {
+                    // the injected crash
+                }
+                survivor.kill();
+                survivor.start();
+                assertThat(survivor.node().revision())
+                        .as("crash at %d", operation)
+                        .isEqualTo(1_000_000_002);
+            }
         }
     }
 
@@ -450,8 +504,8 @@ class BootstrapInClusterTest {
 
         var forced = ForceNewCluster.force(5, before, 0, new Members(new V2Store()), 0);
 
-        assertThat(forced.recovered().entries()).hasSize(4).startsWith(entries.get(0), entries.get(1), entries.get(2));
-        assertThat(forced.appended()).containsExactly(confChangeEntry(4, Members.remove(0, 3)));
+        assertThat(forced.recovered().entries()).hasSize(5).containsAll(entries);
+        assertThat(forced.appended()).containsExactly(confChangeEntry(5, Members.remove(0, 3)));
     }
 
     private static dev.cetera.raft.Entry confChangeEntry(long index, dev.cetera.raft.ConfChange change) {
@@ -512,7 +566,7 @@ class BootstrapInClusterTest {
     }
 
     @Test
-    void forceNewClusterDropsUncommittedTailAndRemovesPeersInIdOrder() throws Exception {
+    void forceNewClusterCutsTheLogAtAnUncommittedChangeAndRemovesPeersInIdOrder() throws Exception {
         var entries = new ArrayList<dev.cetera.raft.Entry>();
         for (long id : List.of(-1L, 5L, 3L)) {
             var change = Members.add(0, Member.of(id, List.of("http://m" + id + ":1"), ""));
@@ -520,8 +574,9 @@ class BootstrapInClusterTest {
                     new dev.cetera.raft.Entry(1, entries.size() + 1, EntryType.CONF_CHANGE, RaftCodec.encode(change)));
         }
         entries.add(new dev.cetera.raft.Entry(4, 4, EntryType.NORMAL, new byte[] {1}));
-        entries.add(new dev.cetera.raft.Entry(4, 5, EntryType.NORMAL, new byte[] {2}));
-        var before = new RecoveredState(new HardState(4, 3, 4), dev.cetera.raft.SnapshotMeta.NONE, entries, 0);
+        entries.add(new dev.cetera.raft.Entry(4, 5, EntryType.CONF_CHANGE, RaftCodec.encode(Members.remove(0, 5))));
+        entries.add(new dev.cetera.raft.Entry(4, 6, EntryType.NORMAL, new byte[] {2}));
+        var before = new RecoveredState(new HardState(4, 3, 3), dev.cetera.raft.SnapshotMeta.NONE, entries, 0);
 
         var forced = ForceNewCluster.force(5, before, 0, new Members(new V2Store()), 0);
 

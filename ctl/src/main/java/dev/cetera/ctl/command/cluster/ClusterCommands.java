@@ -3,6 +3,7 @@ package dev.cetera.ctl.command.cluster;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.recovery.RecoveryPlan;
 import java.util.List;
 
 /// `top` and the `cluster` commands, which act on a cluster as a whole. etcdctl has none of them.
@@ -74,12 +75,12 @@ public final class ClusterCommands {
                                     "its WAL directory, if that is separate and the member has not recorded it"),
                             Flag.number(
                                     "bump-revision",
-                                    0,
-                                    "raise the latest revision by this much; requires --mark-compacted"),
+                                    RecoveryPlan.DEFAULT_REVISION_BUMP,
+                                    "raise the revision by this much, so that none is given twice; 0 keeps it and the history"),
                             Flag.bool(
                                     "mark-compacted",
                                     false,
-                                    "mark the raised revision as compacted, so that clients reload their caches"),
+                                    "not needed: a raised revision is always marked as compacted"),
                             Flag.bool("yes", false, "carry out the plan instead of only printing it")),
                     Command.<Session>of(
                             "leave <member>",

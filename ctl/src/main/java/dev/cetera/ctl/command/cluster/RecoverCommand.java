@@ -40,8 +40,8 @@ final class RecoverCommand {
         long bump = flags.number("bump-revision");
         session.require(bump >= 0 && bump <= MAX_BUMP, "--bump-revision must be between 0 and " + MAX_BUMP);
         session.require(
-                (bump > 0) == flags.isTrue("mark-compacted"),
-                "--bump-revision and --mark-compacted require each other");
+                !flags.hasValue("mark-compacted") || (bump > 0) == flags.isTrue("mark-compacted"),
+                "a raised revision is always marked as compacted; --bump-revision=0 turns off both");
         var path = Path.of(flags.text("data-dir"));
         var files = new RecoveryFiles(path.resolve("member"));
         if (files.isInProgress()) {

@@ -104,7 +104,7 @@ final class RecoveryDrill {
     }
 
     private void accept(AutopilotProcess survivor, RecoveryPlan plan) throws Exception {
-        long revision = survivor.host.node().revision() + REVISION_BUMP;
+        long revision = survivor.host.node().revision() + unappliedPuts(survivor.host) + REVISION_BUMP;
         accepted.add(survivor);
         survivor.disable();
         if (deployment.processes().size() < 4 && world.oneIn(4)) {
@@ -128,6 +128,16 @@ final class RecoveryDrill {
                 restart(survivor, revision);
             }
         });
+    }
+
+    /// Counts the puts that a recovery applies besides those that the member has. Each must take one revision.
+    private static long unappliedPuts(Host host) throws Exception {
+        host.log().readNewRecords();
+        long count = 0;
+        for (long index = host.state().appliedIndex() + 1; index <= host.state().recoverableIndex(); index++) {
+            count += host.log().putAt(index) == null ? 0 : 1;
+        }
+        return count;
     }
 
     private void restart(AutopilotProcess survivor, long revision) throws Exception {

@@ -1,5 +1,8 @@
 package dev.cetera.lab.sim.reference;
 
+import dev.cetera.raft.EntryType;
+import dev.cetera.entry.EntryPayload;
+import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.HardState;
@@ -73,6 +76,17 @@ public final class LogView {
 
     public @Nullable Entry entry(long index) {
         return entries.get(index);
+    }
+
+    /// Returns the put in the entry at `index`, or null if there is none.
+    public @Nullable PutRequest putAt(long index) throws IOException {
+        var entry = entry(index);
+        return entry != null
+                        && entry.type() == EntryType.NORMAL
+                        && EntryPayload.decode(entry.data()) instanceof EntryPayload.V3(var request)
+                        && request.hasPut()
+                ? request.getPut()
+                : null;
     }
 
     public HardState hardState() {

@@ -107,7 +107,7 @@ class RecoverInteropTest {
         var ctl = Ceteractl.forMember(survivor);
         ctl.runOk("put key value");
         survivor.terminate();
-        var recover = "cluster recover --yes --data-dir=" + survivor.dataDir() + BUMP;
+        var recover = "cluster recover --yes --data-dir=" + survivor.dataDir();
         assertThat(CTL.run(recover).err()).contains("which is a quorum");
         for (var lost : cluster.membersExcept(survivor)) {
             lost.kill();
