@@ -43,7 +43,8 @@ class ImportsTest {
             embed training launcher
             lab.history lab.model lab.check lab.workload lab.proxy lab.cluster
             lab.sim.event lab.sim.reference lab.sim.rpc lab.sim.host lab.sim.network lab.sim.client lab.sim.invariant
-            lab.sim lab.sim.autopilot lab.sim.readiness lab.sim.runner lab.fuzz lab.stats lab.clientbench lab.load
+            lab.sim lab.sim.autopilot lab.sim.readiness lab.sim.wipe lab.sim.runner
+            lab.fuzz lab.stats lab.clientbench lab.load
             lab.kubernetes lab.campaign lab.compare lab.failover lab.micro lab.differential lab
             """.strip().split("\\s+", -1));
 

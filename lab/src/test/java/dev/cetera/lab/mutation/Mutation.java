@@ -4,6 +4,7 @@ import dev.cetera.lab.sim.ClusterSimulation;
 import dev.cetera.lab.sim.FileSimulation;
 import dev.cetera.lab.sim.Simulation;
 import dev.cetera.lab.sim.autopilot.AutopilotSimulation;
+import dev.cetera.lab.sim.wipe.WipeSimulation;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -33,7 +34,11 @@ record Mutation(
         if (members == 1) {
             return area.equals("bolt") ? FileSimulation.class : Simulation.class;
         }
-        return area.equals("autopilot") ? AutopilotSimulation.class : ClusterSimulation.class;
+        return switch (area) {
+            case "autopilot" -> AutopilotSimulation.class;
+            case "wipe" -> WipeSimulation.class;
+            default -> ClusterSimulation.class;
+        };
     }
 
     /// Returns the edits that are not part of the bug, but make every seed use a variation of the simulator.

@@ -6,6 +6,7 @@ import dev.cetera.lab.sim.Simulation;
 import dev.cetera.lab.sim.autopilot.AutopilotSimulation;
 import dev.cetera.lab.sim.event.Report;
 import dev.cetera.lab.sim.event.SimulationFailure;
+import dev.cetera.lab.sim.wipe.WipeSimulation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.TreeMap;
@@ -98,7 +99,11 @@ final class Seeds {
                 var _ = Simulation.run(seed);
                 FileSimulation.run(seed);
             }
-            onSeedCompleted(seed, ClusterSimulation.run(seed, size).plus(AutopilotSimulation.run(seed, size)));
+            onSeedCompleted(
+                    seed,
+                    ClusterSimulation.run(seed, size)
+                            .plus(AutopilotSimulation.run(seed, size))
+                            .plus(WipeSimulation.run(seed, size)));
         } catch (SimulationFailure seedFailure) {
             onSeedFailed(seedFailure);
         } catch (RuntimeException | Error e) {

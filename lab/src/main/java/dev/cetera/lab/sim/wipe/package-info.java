@@ -1,0 +1,13 @@
+/// The simulation of lost disks without autopilot, where an emptied member returns under its old ID.
+///
+/// Start at [WipeSimulation]. It checks these rules:
+///
+/// - No acknowledged write is lost, and no term has two leaders. Exemption: [WipeCluster#mayWipe] spares a disk whose
+///   loss the other members could not know of.
+/// - If no disk was lost, any quorum elects a leader, whenever the faults end.
+/// - If a quorum has its data, or one of two voters, every emptied member catches up.
+/// - A recovery keeps the writes in the survivor's log, applies none twice, and gives no revision twice.
+@NullMarked
+package dev.cetera.lab.sim.wipe;
+
+import org.jspecify.annotations.NullMarked;
