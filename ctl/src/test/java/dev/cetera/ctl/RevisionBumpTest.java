@@ -43,7 +43,7 @@ class RevisionBumpTest extends DataDirFixture {
         try (var backend = Backend.open(Disk.real(), file)) {
             for (int i = 0; i < history.size(); i++) {
                 var change = history.get(i);
-                long revision = i + 2;
+                long revision = i + 2L;
                 boolean isPurged = revision <= compacted
                         && (change.value == null
                                 || history.subList(i + 1, (int) compacted - 1).stream()
@@ -91,7 +91,7 @@ class RevisionBumpTest extends DataDirFixture {
             for (int i = 0; i < 2 * seed; i++) {
                 history.add(new Change("k" + random.nextInt(4), random.nextInt(3) == 0 ? null : "v" + i));
             }
-            long revision = history.size() + 1;
+            long revision = history.size() + 1L;
 
             var restored = restore(backend(history, -1));
 

@@ -19,10 +19,6 @@ import org.jspecify.annotations.Nullable;
 /// @param peers the states of the other members, by listed ID
 /// @param revisionBump 0 to keep the revision
 public record RecoveryPlan(MemberReport self, List<Member> members, Map<Long, PeerState> peers, long revisionBump) {
-    /// The amount by which a recovery raises the revision unless the operator chooses another. It exceeds what the lost
-    /// members can have written.
-    public static final long DEFAULT_REVISION_BUMP = 1_000_000_000;
-
     public RecoveryPlan {
         members = List.copyOf(members);
         peers = Map.copyOf(peers);

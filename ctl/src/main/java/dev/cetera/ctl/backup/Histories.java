@@ -1,5 +1,6 @@
 package dev.cetera.ctl.backup;
 
+import dev.cetera.schema.Revision;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -15,7 +16,7 @@ import java.util.stream.Collectors;
 public final class Histories {
     /// A jump of this many revisions is taken for a raised revision. It is half of what a restore or a recovery adds by
     /// default, because either may begin from an older state.
-    private static final long RAISED_BY = 500_000_000;
+    private static final long RAISED_BY = Revision.DEFAULT_BUMP / 2;
 
     /// The last restorable chain of a history that has ended.
     ///

@@ -31,8 +31,8 @@ import dev.cetera.raft.RecoveredState;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.raftpb.RaftCodec;
-import dev.cetera.recovery.RecoveryPlan;
 import dev.cetera.schema.Backend;
+import dev.cetera.schema.Revision;
 import dev.cetera.snap.Snapshots;
 import dev.cetera.v2.V2FormatException;
 import dev.cetera.v2.V2Store;
@@ -522,8 +522,8 @@ public final class Bootstrap {
                 && forced.removesVoter()
                 && FeatureGate.RECOVERY_REVISION_BUMP.isEnabled(config.settings())) {
             // Stored first: once the WAL has the removals, the next start would find no other voter.
-            recovery = new AcceptedRecovery(
-                    AcceptedRecovery.knownCommitIndex(previous, machine), RecoveryPlan.DEFAULT_REVISION_BUMP);
+            recovery =
+                    new AcceptedRecovery(AcceptedRecovery.knownCommitIndex(previous, machine), Revision.DEFAULT_BUMP);
             recovery.write(disk, config.memberDir());
         }
         var recovered = forced.recovered();

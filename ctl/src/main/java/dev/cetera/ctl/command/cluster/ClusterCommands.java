@@ -3,7 +3,7 @@ package dev.cetera.ctl.command.cluster;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.session.Session;
-import dev.cetera.recovery.RecoveryPlan;
+import dev.cetera.schema.Revision;
 import java.util.List;
 
 /// `top` and the `cluster` commands, which act on a cluster as a whole. etcdctl has none of them.
@@ -75,7 +75,7 @@ public final class ClusterCommands {
                                     "its WAL directory, if that is separate and the member has not recorded it"),
                             Flag.number(
                                     "bump-revision",
-                                    RecoveryPlan.DEFAULT_REVISION_BUMP,
+                                    Revision.DEFAULT_BUMP,
                                     "raise the revision by this much, so that none is given twice; 0 keeps it and the history"),
                             Flag.bool(
                                     "mark-compacted",

@@ -3,6 +3,7 @@ package dev.cetera.ctl.command.storage;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.schema.Revision;
 import java.util.List;
 
 /// The names and flags of the `backup` commands. Their actions are in other classes, which load only when they run.
@@ -70,7 +71,7 @@ public final class BackupCommands {
                                     Flag.number("chain", 0, "the chain to restore from, if there is a choice"),
                                     Flag.number(
                                             "bump-revision",
-                                            1_000_000_000,
+                                            Revision.DEFAULT_BUMP,
                                             "least distance above the highest known revision; 0 keeps revision and history"),
                                     Flag.bool(
                                             "mark-compacted",

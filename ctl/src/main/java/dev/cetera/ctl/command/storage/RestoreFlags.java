@@ -7,9 +7,6 @@ import java.util.List;
 /// The flags that describe a [RestoreDestination]. They are in a separate class so that building the command tree loads
 /// no storage code.
 final class RestoreFlags {
-    /// The default of `--bump-revision`.
-    static final long DEFAULT_BUMP = 1_000_000_000;
-
     static final String ALWAYS_COMPACTED =
             "a raised revision is always marked as compacted; --bump-revision=0 turns off both";
 

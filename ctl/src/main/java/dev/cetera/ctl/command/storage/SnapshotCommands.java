@@ -21,6 +21,7 @@ import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.golang.GoHumanize;
 import dev.cetera.mvcc.Outcome;
+import dev.cetera.schema.Revision;
 import dev.cetera.version.Feature;
 import java.io.IOException;
 import java.io.InputStream;
@@ -53,7 +54,7 @@ public final class SnapshotCommands {
                             RestoreFlags.withCommandFlags(
                                     Flag.number(
                                             "bump-revision",
-                                            RestoreFlags.DEFAULT_BUMP,
+                                            Revision.DEFAULT_BUMP,
                                             "raise the revision by this much; if given, also as 0, the result is etcdutl's, with its cluster ID"),
                                     Flag.bool(
                                             "mark-compacted",

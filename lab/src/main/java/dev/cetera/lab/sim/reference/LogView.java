@@ -1,10 +1,10 @@
 package dev.cetera.lab.sim.reference;
 
-import dev.cetera.raft.EntryType;
-import dev.cetera.entry.EntryPayload;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.disk.FakeDisk;
+import dev.cetera.entry.EntryPayload;
 import dev.cetera.raft.Entry;
+import dev.cetera.raft.EntryType;
 import dev.cetera.raft.HardState;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.ProtoReader;
