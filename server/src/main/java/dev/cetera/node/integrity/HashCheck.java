@@ -57,11 +57,15 @@ public final class HashCheck {
     /// When a member compares, and whom it believes.
     ///
     /// @param autopilot whether a CORRUPT alarm starts a comparison, and members of etcd count towards a majority
-    public record Policy(long firstDelayNanos, long intervalNanos, boolean autopilot) {
+    /// @param maxEtcdScanBytes the backend size above which a peer of etcd is queried only after a difference
+    public record Policy(long firstDelayNanos, long intervalNanos, boolean autopilot, long maxEtcdScanBytes) {
+        /// etcd scans this much in about 0.3 s. The gigabytes of a large store would time out its clients' requests.
+        private static final long MAX_ETCD_SCAN_BYTES = 256 << 20;
+
         public static Policy of(MemberConfig config) {
             return config.settings().get(MemberSetting.AUTOPILOT)
-                    ? new Policy(SECONDS.toNanos(10), HOURS.toNanos(1), true)
-                    : new Policy(MINUTES.toNanos(10), DAYS.toNanos(1), false);
+                    ? new Policy(SECONDS.toNanos(10), HOURS.toNanos(1), true, Long.MAX_VALUE)
+                    : new Policy(MINUTES.toNanos(10), DAYS.toNanos(1), false, MAX_ETCD_SCAN_BYTES);
         }
     }
 
@@ -204,7 +208,13 @@ public final class HashCheck {
     private CompletableFuture<Void> finish(Round round) {
         return inQueryOrder(round.peers())
                 .thenCompose(peers -> query(peers, round.tally()))
-                .thenRun(() -> conclude(round));
+                .thenAccept(sparedEtcd -> {
+                    if (sparedEtcd) {
+                        settle();
+                    } else {
+                        conclude(round);
+                    }
+                });
     }
 
     /// Orders the peers by what a scan costs their clients. Among equals, each member begins with the one after itself,
@@ -221,11 +231,18 @@ public final class HashCheck {
                 .thenApply(peers -> peers.stream().sorted(order).toList());
     }
 
-    private CompletableFuture<Void> query(List<Peer> peers, HashTally tally) {
+    /// Completes with whether the remaining peers were left out, because they run etcd and the store is large.
+    private CompletableFuture<Boolean> query(List<Peer> peers, HashTally tally) {
         if (peers.isEmpty() || tally.result() != Result.UNDECIDED) {
-            return CompletableFuture.completedFuture(null);
+            return CompletableFuture.completedFuture(false);
         }
         var peer = peers.getFirst();
+        if (!peer.isCetera()
+                && self.machine().backend().size() > policy.maxEtcdScanBytes()
+                && !hasDiverged()
+                && !tally.hasDifference()) {
+            return CompletableFuture.completedFuture(true);
+        }
         return client.hashKv(peer.member(), tally.requestedRevision(), TIMEOUT_NANOS)
                 .thenAccept(response -> tally.add(peer.member().id(), response, peer.isCetera()))
                 .exceptionally(_ -> null)

@@ -107,6 +107,25 @@ class HashComparisonTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"1, false, 1", "2, false, 0", "1, true, 2"})
+    void etcdScansALargeStoreOnlyAfterADifference(int etcdPeers, boolean differs, int queries) throws Exception {
+        try (var cluster = startCluster("3.7", 3)) {
+            var member = cluster.follower();
+            cluster.members.values().stream()
+                    .filter(peer -> peer != member)
+                    .limit(etcdPeers)
+                    .forEach(peer -> cluster.releaseOverrides.put(peer.id(), "3.7.5"));
+            member.hashPolicy = new HashCheck.Policy(0, ofDays(1).toNanos(), false, 0);
+            member.stop();
+            member.start();
+            cluster.alterHash = hash -> differs ? ~hash : hash;
+            cluster.advanceTime(60_000);
+
+            assertThat(cluster.hashRequests).hasSize(queries);
+        }
+    }
+
+    @ParameterizedTest
     @CsvSource({"3, 1, false", "3, 2, false", "5, 1, true", "5, 2, false"})
     void onlyAMajorityOfCeteraVotersWithdrawsAMember(int voters, int etcdPeers, boolean withdraws) throws Exception {
         try (var cluster = startCluster("3.7", voters);
@@ -187,7 +206,7 @@ class HashComparisonTest {
     void oneRoundWithAnotherHashWithdrawsNoMember() throws Exception {
         try (var cluster = startCluster("3.7", 3)) {
             var member = cluster.follower();
-            member.hashPolicy = new HashCheck.Policy(0, ofDays(1).toNanos(), false);
+            member.hashPolicy = new HashCheck.Policy(0, ofDays(1).toNanos(), false, Long.MAX_VALUE);
             member.stop();
             member.start();
             cluster.alterHash = hash -> cluster.hashRequests.size() <= 2 ? ~hash : hash;
@@ -246,7 +265,7 @@ class HashComparisonTest {
                 var members = List.copyOf(cluster.members.values());
                 var firstVersion = cluster.leader().state().usableVersion();
                 for (var member : members) {
-                    member.hashPolicy = new HashCheck.Policy(0, 1, true);
+                    member.hashPolicy = new HashCheck.Policy(0, 1, true, Long.MAX_VALUE);
                     member.config = SteppedEngine.Settings.DEFAULTS
                             .withSnapshotCount(8)
                             .withInitialCluster("a=http://a:2380,b=http://b:2380,c=http://c:2380")

@@ -79,7 +79,8 @@ public final class Host implements SimChannel.Target {
     private static final long PURGE_INTERVAL = 3 * EventQueue.SECOND;
 
     /// Members compare their hashes so often that comparisons meet the faults.
-    private static final HashCheck.Policy HASH_POLICY = new HashCheck.Policy(SWEEP_INTERVAL, 6 * SWEEP_INTERVAL, true);
+    private static final HashCheck.Policy HASH_POLICY =
+            new HashCheck.Policy(SWEEP_INTERVAL, 6 * SWEEP_INTERVAL, true, Long.MAX_VALUE);
 
     public static final int WAL_SEGMENT_BYTES = 6_000;
 
