@@ -75,7 +75,7 @@ class LostLockInteropTest {
     }
 
     private static void await(String description, Callable<Boolean> condition) {
-        Await.await(description, Cluster.WAIT_TIMEOUT, condition::call);
+        Await.await(description, Cluster.WAIT_TIMEOUT, condition);
     }
 
     private long awaitPid(String name) throws IOException {
