@@ -43,6 +43,9 @@ public record RecoveryFiles(Path memberDir) {
     /// Exists while a member that has lost its data has yet to catch up.
     public static final String LOST_LOG = "lost-log";
 
+    /// Exists while a member counts as diverged from the majority.
+    public static final String DIVERGED = "diverged";
+
     public static final String FAILURE = "failure";
 
     /// A snapshot of a volume cannot be told from the original, so a request also expires.

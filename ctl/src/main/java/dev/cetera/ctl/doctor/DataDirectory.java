@@ -100,6 +100,11 @@ public record DataDirectory(Path path, Path wal) {
         return Files.exists(path.resolve("member").resolve(RecoveryFiles.LOST_LOG));
     }
 
+    /// Returns whether its member has found that it differs from the majority.
+    boolean hasDiverged() {
+        return Files.exists(path.resolve("member").resolve(RecoveryFiles.DIVERGED));
+    }
+
     private void requireDirectory(Path directory, String hint) throws CommandException, IOException {
         try {
             // Unlike an existence check, this distinguishes a permission error from a missing directory.

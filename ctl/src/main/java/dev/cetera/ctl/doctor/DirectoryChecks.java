@@ -38,6 +38,7 @@ final class DirectoryChecks {
                     .members()
                     .forEach(peer -> findings.describeMember(peer.id(), peer.name(), peer.peerUrls()));
             new MembershipChecks(member, findings).run();
+            checkVerdict(member, findings);
             TargetChecks.checkFiles(member, findings);
             var backend = member.backend();
             backend.integrity().report(member, findings);
@@ -70,6 +71,18 @@ final class DirectoryChecks {
             if (findings.target() == null) {
                 Recovery.report(members, findings);
             }
+        }
+    }
+
+    private static void checkVerdict(StoppedMember member, Findings findings) {
+        if (member.directory().hasDiverged()) {
+            findings.add(
+                    Severity.UNSAFE,
+                    Check.MEMBER_DIVERGED,
+                    member.name(),
+                    "has found that its data differs from the majority's, as member/diverged records; etcd would serve that data",
+                    "# If its backend was replaced since, start it with Cetera, which compares again. Otherwise:\n"
+                            + Remedies.replace(member.id(), Remedies.ADD_TEMPLATE));
         }
     }
 

@@ -27,7 +27,11 @@ final class Recovery {
         var usable = members.stream()
                 .filter(member -> member.configuration().contains(member.id()))
                 .filter(member -> !findings.isUnsafe(
-                        member.name(), Check.HASH_MISMATCH, Check.ALARM_CORRUPT, Check.DIRECTORY_DAMAGED))
+                        member.name(),
+                        Check.HASH_MISMATCH,
+                        Check.MEMBER_DIVERGED,
+                        Check.ALARM_CORRUPT,
+                        Check.DIRECTORY_DAMAGED))
                 .toList();
         var best = usable.stream()
                 .max(BY_PROGRESS.thenComparing(member -> !isLearner(member)))

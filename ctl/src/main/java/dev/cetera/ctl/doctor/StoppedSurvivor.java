@@ -69,7 +69,8 @@ public final class StoppedSurvivor {
                 .setCommitIndex(survivor.log().commitIndex())
                 .setLastTerm(survivor.log().recoverableTerm())
                 .setLastIndex(survivor.log().recoverableIndex())
-                .setAbstains(directory.hasLostLog());
+                .setAbstains(directory.hasLostLog())
+                .setDiverged(directory.hasDiverged());
         return new RecoveryPlan(self.build(), members, peers, revisionBump);
     }
 

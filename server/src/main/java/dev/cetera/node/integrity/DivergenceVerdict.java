@@ -7,6 +7,7 @@ import dev.cetera.disk.OpenMode;
 import dev.cetera.logs.Log;
 import dev.cetera.node.bootstrap.Bootstrap;
 import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.recovery.RecoveryFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: changes hold the lock, and reads take none.
 public final class DivergenceVerdict {
-    private static final String FILE = "diverged";
     private static final int MAX_BYTES = 4096;
     private static final String REMEDY = "; remove it from the cluster and add it again with an empty data directory";
     private static final Log LOG = Log.of("etcdserver");
@@ -189,6 +189,6 @@ public final class DivergenceVerdict {
     }
 
     private Path path() {
-        return memberDir.resolve(FILE);
+        return memberDir.resolve(RecoveryFiles.DIVERGED);
     }
 }

@@ -40,6 +40,7 @@ final class Objections {
         var objections = new ArrayList<Finding>();
         for (var finding : findings) {
             if (preventsStart(finding, etcd)
+                    || finding.check().equals("member-diverged")
                     || (finding.check().equals("alarm-corrupt")
                             && finding.member().equals(Doctor.memberName(directory)))) {
                 objections.add(finding);

@@ -26,6 +26,7 @@ class ObjectionsTest {
         "UNSAFE, learners, 3.5.16, false, false",
         "WARNING, alarm-nospace, 3.5.16, false, true",
         "WARNING, auth-revision-mismatch, 3.5.16, false, true",
+        "UNSAFE, member-diverged, 3.5.16, true, false",
         "UNSAFE, hash-mismatch, 3.5.16, false, true"
     })
     void onlyWhatEtcdCannotServePreventsTheWayBack(

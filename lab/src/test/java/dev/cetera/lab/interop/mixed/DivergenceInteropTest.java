@@ -92,7 +92,8 @@ class DivergenceInteropTest {
 
         if (!kind.equals("cetera")) {
             diverged.terminate();
-            assertThat(diverged.dataDir().resolve("member/diverged")).exists();
+            assertThat(Ceteractl.doctorOnDataDirs("", diverged).messages("member-diverged"))
+                    .hasSize(1);
             diverged.start(peer);
             assertThat(Requests.retry(cluster, Session.anonymous(cluster, diverged)::keys))
                     .containsExactly("first");
