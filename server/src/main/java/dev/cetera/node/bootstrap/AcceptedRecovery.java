@@ -130,7 +130,9 @@ public record AcceptedRecovery(
                 && (targetRevision == 0 || machine.store().view().revision() < targetRevision);
     }
 
-    /// Raises the revision by scheduling a compaction at the new one. It takes effect when the backend is opened again.
+    /// Raises the revision as a restore does, with an empty record and a compaction at the new one. etcd up to 3.4
+    /// would not take its revision from an unfinished compaction alone. It takes effect when the backend is opened
+    /// again.
     ///
     /// The change gets an index that no WAL has, so new members receive a snapshot instead of replaying the log.
     ///
@@ -141,7 +143,9 @@ public record AcceptedRecovery(
         var bumped = new AcceptedRecovery(commitIndex, revisionBump, target, peers, begun);
         bumped.write(disk, memberDir);
         var backend = machine.backend();
-        backend.put(Bucket.META, MetaKey.SCHEDULED_COMPACTION.bytes(), Revision.putKey(target, 0));
+        var targetKey = Revision.putKey(target, 0);
+        backend.put(Bucket.KEY, targetKey, new byte[0]);
+        backend.put(Bucket.META, MetaKey.SCHEDULED_COMPACTION.bytes(), targetKey);
         backend.consistentIndex(backend.consistentIndex() + 1);
         backend.commit();
         LOG.info("raised the revision to " + target + ", and marked it as compacted");

@@ -8,6 +8,9 @@ import static dev.cetera.lab.interop.tls.ClusterCaInteropTest.httpsFlags;
 import static dev.cetera.lab.interop.tls.ClusterCaInteropTest.toHttps;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.bolt.Bolt;
+import dev.cetera.bolt.BoltOptions;
+import dev.cetera.disk.Disk;
 import dev.cetera.lab.cluster.ApiServer;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
@@ -15,7 +18,10 @@ import dev.cetera.lab.cluster.Directories;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.Ceteractl;
+import dev.cetera.lab.tier.Variants;
 import dev.cetera.recovery.RecoveryFiles;
+import dev.cetera.schema.Bucket;
+import dev.cetera.schema.MetaKey;
 import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import java.nio.file.Files;
@@ -27,6 +33,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
 
 /// `cluster recover`, and the mistakes that cost a quorum, with real processes.
 @Tag("interop")
@@ -147,6 +154,30 @@ class RecoverInteropTest {
         eventually(
                 "the copy does not act",
                 () -> survivor.logFrom(0).contains("discarding a request for a recovery: it was copied"));
+    }
+
+    /// The compaction at the raised revision may be unfinished when etcd gets the backend.
+    @ParameterizedTest(name = "{0}")
+    @Variants(
+            eachChange = "3.4",
+            daily = {"3.3", "3.5", "3.7"})
+    void etcdTakesTheRaisedRevisionFromABackendThatIsNotCompactedYet(String release) throws Exception {
+        var etcd = Program.etcd(release);
+        var cluster = scope.closing(Cluster.of(scope.directory(), 2)).start(List.of(etcd, etcd));
+        var survivor = cluster.member(0);
+        var ctl = Ceteractl.forMember(survivor);
+        ctl.runOk("put key value");
+        survivor.kill();
+        cluster.member(1).kill();
+        survivor.start(Program.underTest(), "--force-new-cluster").terminate();
+        try (var bolt = Bolt.open(Disk.real(), survivor.dataDir().resolve("member/snap/db"), BoltOptions.DEFAULTS);
+                var tx = bolt.write()) {
+            tx.createBucket(Bucket.META.bytes()).delete(MetaKey.FINISHED_COMPACTION.bytes());
+            tx.commit();
+        }
+
+        survivor.start(etcd);
+        assertThat(ctl.runOk("get --prefix k -w json")).contains("\"revision\":1000000002,", "\"count\":1");
     }
 
     @Test
