@@ -22,6 +22,9 @@ public enum Feature {
     /// Non-voting members.
     LEARNERS(since("3.4.0")),
 
+    /// A member accepts a snapshot of a backend in the middle of a compaction. etcd 3.2 and 3.3 hang on it.
+    SNAPSHOT_DURING_COMPACTION(since("3.4.0")),
+
     /// Only NOSPACE and CORRUPT are proposed as alarms. etcd 3.4 stores other types, which crash 3.5.
     ALARM_TYPE_CHECK(since("3.4.0")),
 

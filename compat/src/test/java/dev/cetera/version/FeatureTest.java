@@ -24,6 +24,7 @@ class FeatureTest {
             Map.entry(Feature.V2_CONTENT_WARNING, "-3.4.45 +3.5.0 +3.7.1"),
             Map.entry(Feature.V2_CONTENT_REFUSED, "-3.5.33 +3.6.0 -3.7.0"),
             Map.entry(Feature.LEARNERS, "-3.3.0 +3.4.0 +3.7.0"),
+            Map.entry(Feature.SNAPSHOT_DURING_COMPACTION, "-3.3.0 +3.4.0 +3.7.0"),
             Map.entry(Feature.UNCHECKED_LEASE_KEYS, "-3.0.0 -3.1.0 +3.2.0 -3.3.0"),
             Map.entry(
                     Feature.UPDATE_REPLACES_LEARNER_MARK,

@@ -446,9 +446,9 @@ public final class Committer implements Loop.BatchHandler<Committer.Task> {
     /// Takes a backend image for a peer. The backend may be ahead of the message by now: as after a restart, the
     /// receiver skips the entries that the backend contains and applies those that only the v2 store lacks.
     ///
-    /// etcd 3.2 and 3.3 members hang until restarted if they receive a backend in the middle of a compaction. The
-    /// snapshot therefore fails during a compaction, and raft retries later. This delay is bounded, because
-    /// compactions may run back to back or wait for disk space.
+    /// etcd 3.2 and 3.3 members hang until restarted if they receive a backend in the middle of a compaction. At
+    /// their cluster versions the snapshot therefore fails during one, and raft retries later. This delay is
+    /// bounded, because compactions may run back to back or wait for disk space.
     private void createImage(Message.InstallSnapshot message, BooleanSupplier isMembershipUnchanged)
             throws IOException {
         if (!commit()) {
@@ -457,6 +457,7 @@ public final class Committer implements Loop.BatchHandler<Committer.Task> {
         }
         var file = backend.snapshot();
         if (file.isCompacting()
+                && !Feature.SNAPSHOT_DURING_COMPACTION.in(new StoredCluster(file).version())
                 && (compactions.isEmpty() || time.nanos() - compactionsQueuedSince < maxImageDelayNanos)) {
             file.close();
             effects.imageFailed(message);

@@ -15,13 +15,19 @@ import org.junit.jupiter.api.Test;
 class SnapshotTest {
     /// Three members, one of which has missed so much that the log no longer has it.
     private static InMemoryCluster clusterWithLaggingFollower() throws Exception {
+        return clusterWithLaggingFollower("3.3");
+    }
+
+    private static InMemoryCluster clusterWithLaggingFollower(String release) throws Exception {
         var cluster = new InMemoryCluster("a", "b", "c");
+        cluster.release = release + ".0";
         for (var member : cluster.members.values()) {
             member.config = SteppedEngine.Settings.DEFAULTS
                     .withSnapshotCount(20)
                     .withInitialCluster("a=http://a:2380,b=http://b:2380,c=http://c:2380")
                     .config(member.name, member.peerUrl);
             member.logLimits = LogLimits.DEFAULTS.withCatchUpEntries(10).withMemoryBytes(40_000);
+            member.configure("initial-cluster-release", release);
             member.start();
         }
         cluster.awaitReady();
@@ -144,8 +150,8 @@ class SnapshotTest {
     }
 
     /// Returns a cluster whose leader has applied a compaction that makes no progress.
-    private static InMemoryCluster clusterWithPausedCompaction() throws Exception {
-        var cluster = clusterWithLaggingFollower();
+    private static InMemoryCluster clusterWithPausedCompaction(String release) throws Exception {
+        var cluster = clusterWithLaggingFollower(release);
         cluster.leader().compactionsPaused = true;
         cluster.leader()
                 .propose(InternalRaftRequest.newBuilder()
@@ -157,7 +163,7 @@ class SnapshotTest {
     /// etcd 3.2 and 3.3 members would hang on such a backend.
     @Test
     void snapshotIsNotSentDuringCompaction() throws Exception {
-        try (var cluster = clusterWithPausedCompaction()) {
+        try (var cluster = clusterWithPausedCompaction("3.3")) {
             var lagging = laggingMember(cluster);
             cluster.heal();
             cluster.advanceTime(3_000);
@@ -170,8 +176,19 @@ class SnapshotTest {
     }
 
     @Test
+    void compactionDelaysNoSnapshotFromRelease34() throws Exception {
+        try (var cluster = clusterWithPausedCompaction("3.4")) {
+            var lagging = laggingMember(cluster);
+            cluster.heal();
+            cluster.advanceTime(3_000);
+            assertThat(cluster.snapshotsDelivered).isEqualTo(1);
+            assertThat(lagging.get("key59")).isEqualTo("value59");
+        }
+    }
+
+    @Test
     void stalledCompactionDelaysSnapshotOnlyForBoundedTime() throws Exception {
-        try (var cluster = clusterWithPausedCompaction()) {
+        try (var cluster = clusterWithPausedCompaction("3.3")) {
             var lagging = laggingMember(cluster);
             cluster.heal();
             cluster.advanceTime(33_000);
