@@ -363,6 +363,10 @@ public final class Bootstrap {
             LearnerLimit.check(
                     config, members.current().members(), members.current().version());
             recovered = RecoveredCommit.raise(wal, recovered, openedMachine.machine());
+            if (logMarker.state() != LogMarker.State.COMPLETE
+                    && hasLedAlone(memberId, recovered, openedMachine.machine())) {
+                logMarker.store(LogMarker.State.COMPLETE);
+            }
             LOG.info("restarting member " + MemberId.text(memberId) + " in cluster " + MemberId.text(clusterId)
                     + " at commit index " + recovered.hardState().commit());
         }
@@ -382,6 +386,16 @@ public final class Bootstrap {
                 logMarker,
                 remotes,
                 forced);
+    }
+
+    /// Returns whether this is the only member, and the leader of its last term. Its [LogMarker] is then left from
+    /// before a run of etcd, and no other leader could end it. A log that only replays such a past has no such
+    /// vote.
+    private static boolean hasLedAlone(long memberId, RecoveredState recovered, StateMachine machine)
+            throws IOException {
+        return recovered.hardState().vote() == memberId
+                && recovered.hardState().term() == recovered.lastTerm()
+                && ForceNewCluster.isOnlyMemberInLog(memberId, recovered, machine);
     }
 
     private List<Member> loadRemotes() throws IOException {

@@ -7,6 +7,7 @@ import dev.cetera.disk.FakeDisk;
 import dev.cetera.node.engine.InMemoryCluster;
 import dev.cetera.node.engine.InMemoryCluster.TestMember;
 import dev.cetera.raft.Message;
+import dev.cetera.recovery.RecoveryFiles;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -174,6 +175,18 @@ class VoteGuardTest {
             cluster.member("c").start();
             cluster.awaitReady();
             write(cluster, "more");
+        }
+    }
+
+    @Test
+    void markerThatEtcdHasLeftDoesNotStopTheOnlyMember() throws Exception {
+        try (var cluster = InMemoryCluster.started("a")) {
+            var member = cluster.member("a");
+            member.stop();
+            member.disk.put(member.config.memberDir().resolve(RecoveryFiles.LOST_LOG), new byte[0]);
+            member.start();
+            cluster.awaitReady();
+            write(cluster, "key");
         }
     }
 
