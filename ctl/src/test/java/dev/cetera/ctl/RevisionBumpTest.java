@@ -84,7 +84,7 @@ class RevisionBumpTest extends DataDirFixture {
     }
 
     @Test
-    void theClusterIdDependsOnTheRevisionAndTheLiveKeysAlone() throws IOException {
+    void theClusterIdDoesNotDependOnTheCompactedHistory() throws IOException {
         for (int seed = 0; seed < 12; seed++) {
             var random = new Random(seed);
             var history = new ArrayList<Change>();
@@ -104,6 +104,19 @@ class RevisionBumpTest extends DataDirFixture {
                         .isEqualTo(restored);
             }
         }
+    }
+
+    @Test
+    void anotherAuthStateGivesAnotherClusterId() throws IOException {
+        var withAuth = backend(PUTS, -1);
+        try (var backend = Backend.open(Disk.real(), withAuth)) {
+            backend.put(Bucket.AUTH, "authEnabled".getBytes(UTF_8), new byte[] {1});
+            backend.consistentIndex(backend.consistentIndex() + 1);
+            backend.commit();
+        }
+
+        assertThat(restore(withAuth).ids.clusterId())
+                .isNotEqualTo(restore(backend(PUTS, -1)).ids.clusterId());
     }
 
     @Test

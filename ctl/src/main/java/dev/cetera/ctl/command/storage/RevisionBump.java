@@ -6,9 +6,11 @@ import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.snapshot.KeyHistory;
 import dev.cetera.disk.Disk;
+import dev.cetera.schema.Bucket;
 import dev.cetera.schema.Revision;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.List;
 
 /// What `snapshot restore` does to the revision and the cluster ID. Immutable.
@@ -46,11 +48,26 @@ record RevisionBump(long amount, boolean explicit) {
         long revision = KeyHistory.revision(tx);
         long raised = raise(revision);
         return new Plan(
-                new RestoreDestination.Backend(raised, "", raised + "/" + KeyHistory.liveDigest(tx, scratch)),
+                new RestoreDestination.Backend(
+                        raised, "", raised + "/" + KeyHistory.liveDigest(tx, scratch) + authState(tx)),
                 List.of(
                         describe(revision, raised),
-                        "The cluster ID derives from this revision and the keys, so members with other data are refused.",
+                        "The cluster ID derives from this revision, the keys and the auth state, so members that differ in them are refused.",
+                        "If the cluster was restored or recovered after this snapshot was taken, restore again with a larger --bump-revision.",
                         "To keep the history, or if etcd's own tool restores another host, use --bump-revision=0 on every host."));
+    }
+
+    /// Returns the auth status and revision, which change without a new revision of the keys.
+    private static String authState(ReadTx tx) throws IOException {
+        var state = new StringBuilder();
+        var bucket = tx.bucket(Bucket.AUTH.bytes());
+        if (bucket != null) {
+            var cursor = bucket.cursor();
+            for (boolean found = cursor.first(); found; found = cursor.next()) {
+                state.append('/').append(HexFormat.of().formatHex(cursor.value()));
+            }
+        }
+        return state.toString();
     }
 
     private Plan asEtcdutl(ReadTx tx) throws CommandException, IOException {
