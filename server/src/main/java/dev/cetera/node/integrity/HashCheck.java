@@ -59,7 +59,7 @@ public final class HashCheck {
     /// @param autopilot whether a CORRUPT alarm starts a comparison, and members of etcd count towards a majority
     /// @param maxEtcdScanBytes the backend size above which a peer of etcd is queried only after a difference
     public record Policy(long firstDelayNanos, long intervalNanos, boolean autopilot, long maxEtcdScanBytes) {
-        /// etcd scans this much in about 0.3 s. The gigabytes of a large store would time out its clients' requests.
+        /// etcd scans this much in about 0.2 s. The gigabytes of a large store would time out its clients' requests.
         private static final long MAX_ETCD_SCAN_BYTES = 256 << 20;
 
         public static Policy of(MemberConfig config) {
