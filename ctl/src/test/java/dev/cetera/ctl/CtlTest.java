@@ -173,7 +173,7 @@ class CtlTest {
         var commandResult = runCtl(environment, "get", "a");
         assertThat(commandResult.code()).isEqualTo(4);
         assertThat(commandResult.err())
-                .contains(" W | pkg/flags: unrecognized environment variable ETCDCTL_FOO=1\n")
+                .contains(" W | pkg/flags: unrecognized environment variable ETCDCTL_FOO\n")
                 .endsWith("Error: unsupported output format\n");
         assertThat(runCtl(environment, "get", "a", "-w", "simple", "--endpoints=")
                         .err())

@@ -4,8 +4,8 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// A package's logger with all of etcd's levels. Messages are logged verbatim, without parameter substitution.
-/// Thread-safe.
+/// A package's logger with all of etcd's levels. Messages are logged without parameter substitution, and without
+/// their [Secrets]. Thread-safe.
 public final class Log {
     /// The number of characters logged of a client-supplied name, enough to recognize it.
     private static final int MAX_NAME_CHARS = 128;
@@ -41,7 +41,7 @@ public final class Log {
 
     /// Logs a bug, with its stack trace.
     public void critical(String text, Throwable error) {
-        var record = new EventRecord(LogLevel.CRITICAL.level(), text, null);
+        var record = new EventRecord(LogLevel.CRITICAL.level(), Secrets.hide(text), null);
         record.setLoggerName(logger.getName());
         record.setThrown(error);
         logger.log(record);
@@ -67,7 +67,7 @@ public final class Log {
     public void log(LogLevel level, String text, @Nullable LogEvent event) {
         Level julLevel = level.level();
         if (logger.isLoggable(julLevel)) {
-            var record = new EventRecord(julLevel, text, event);
+            var record = new EventRecord(julLevel, Secrets.hide(text), event);
             record.setLoggerName(logger.getName());
             logger.log(record);
         }

@@ -94,9 +94,9 @@ public final class GlobalFlags {
                 var _ = flags.setFromEnvironment(flag, value);
             }
         }
-        unusedVariables.forEach((name, value) -> {
+        unusedVariables.keySet().forEach(name -> {
             if (name.startsWith(PREFIX) && !NON_FLAG_VARIABLES.contains(name)) {
-                warnings.warn("unrecognized environment variable " + name + "=" + value);
+                warnings.warn("unrecognized environment variable " + name); // its value may be a secret
             }
         });
     }
