@@ -14,12 +14,15 @@ import dev.cetera.disk.IoErrors;
 import dev.cetera.disk.StandardStream;
 import dev.cetera.embed.Cetera;
 import dev.cetera.embed.ClientSockets;
+import dev.cetera.embed.ConfigCheck;
 import dev.cetera.embed.NodeFactory;
 import dev.cetera.embed.Standalone;
 import dev.cetera.heap.HeapPlan;
 import dev.cetera.http2.GrpcTcpMetrics;
 import dev.cetera.logs.Log;
+import dev.cetera.logs.LogLevel;
 import dev.cetera.logs.Logs;
+import dev.cetera.logs.Secrets;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.RemovedException;
 import dev.cetera.node.join.BootstrapPermission;
@@ -124,7 +127,7 @@ public final class Main {
                 yield 0;
             }
             case Outcome.UsageError(var message, var usage) -> {
-                err.println(message);
+                err.println(Secrets.hide(message));
                 err.print(usage);
                 yield EXIT_USAGE_ERROR;
             }
@@ -145,6 +148,7 @@ public final class Main {
                 logs.flush();
                 yield code;
             }
+            case Outcome.Check(var config, var notes) -> check(config, notes, systemd);
             case Outcome.Proxy proxy -> ProxyProgram.run(proxy, Logs.install(err, systemd.stderrReader()), systemd);
             case Outcome.Dev dev -> DevCluster.run(dev, out, err);
             case Outcome.Run(var config, var notes, var ignoredDataDir) -> {
@@ -161,6 +165,24 @@ public final class Main {
                 }
             }
         };
+    }
+
+    /// Runs `--check-config`. It logs to standard error, because the configured log may be a running member's file.
+    private int check(Config config, List<Note> notes, SystemdNotifier systemd) {
+        var logs = Logs.install(err, systemd.stderrReader());
+        logs.setLevel(LogLevel.WARNING);
+        notes.forEach(Main::log);
+        try {
+            ConfigCheck.run(config);
+        } catch (IOException e) {
+            LOG.critical(describeError(e));
+            return EXIT_FATAL;
+        } finally {
+            logs.flush();
+        }
+        out.println("The member accepts these settings.");
+        out.flush();
+        return 0;
     }
 
     private int serve(Config config, ClientSockets sockets, List<Note> notes, SystemdNotifier systemd) {

@@ -18,6 +18,9 @@ public final class CommandLine {
         /// @param ignoredDataDir the data directory that the file of `ETCD_CONFIG_FILE` has replaced, or empty
         record Run(Config config, List<Note> notes, String ignoredDataDir) implements Outcome {}
 
+        /// Check the files that the settings name, and exit: `--check-config`.
+        record Check(Config config, List<Note> notes) implements Outcome {}
+
         /// Run the gateway or the gRPC proxy.
         ///
         /// @param listenUrl the value of `--listen-addr`
@@ -62,7 +65,9 @@ public final class CommandLine {
         var reader = new FlagReader();
         try {
             var config = Config.of(reader.read(args, environment));
-            return new Outcome.Run(config, reader.notes(), reader.ignoredDataDir());
+            return reader.isCheckOnly()
+                    ? new Outcome.Check(config, reader.notes())
+                    : new Outcome.Run(config, reader.notes(), reader.ignoredDataDir());
         } catch (FlagReader.VersionRequested e) {
             return new Outcome.Print(version(e.release), "");
         } catch (Flags.HelpRequested _) {

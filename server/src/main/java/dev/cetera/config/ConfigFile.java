@@ -87,6 +87,7 @@ final class ConfigFile {
         specsByKey.put("experimental-snapshot-catch-up-entries", flags.spec("experimental-snapshot-catchup-entries"));
         specsByKey.remove("config-file");
         specsByKey.remove("version");
+        specsByKey.remove("check-config");
         specsByKey.values().removeIf(spec -> spec.kind() == Kind.RETIRED);
     }
 
@@ -136,6 +137,18 @@ final class ConfigFile {
                 "keepalive-time",
                 "keepalive-timeout");
         return section("v3discovery.DiscoveryConfig", prefix, Map.of("client", client), "token");
+    }
+
+    /// Returns the key that sets a flag, with the name of its section if it has one.
+    static String keyOf(String flag) {
+        for (var section : SECTIONS.entrySet()) {
+            for (var key : section.getValue().keys().entrySet()) {
+                if (key.getValue().equals(flag)) {
+                    return section.getKey() + "." + key.getKey();
+                }
+            }
+        }
+        return flag;
     }
 
     /// Returns whether the first line that is not blank, a comment or a `[section]` assigns a variable, as in the

@@ -17,7 +17,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Reads flags from the arguments and from either the environment or a configuration file.
@@ -28,6 +31,15 @@ final class FlagReader {
     private static final int EXIT_FATAL = 1;
     static final int EXIT_PANIC = 2;
     static final String PEM_BLOCK = "-----BEGIN ";
+
+    private static final Set<String> APPLY_BESIDE_FILE =
+            Set.of(MemberSetting.CONFIG_FILE.name(), MemberSetting.INITIAL_CLUSTER_RELEASE.name());
+
+    private static final Set<String> SECRETS = Set.of(
+            MemberSetting.JOIN_PASSWORD.name(),
+            MemberSetting.DISCOVERY_PASSWORD.name(),
+            MemberSetting.DISCOVERY_TOKEN.name(),
+            MemberSetting.INITIAL_CLUSTER_TOKEN.name());
 
     /// A failed validation, which etcd reports as `error verifying flags`.
     static final class ConflictException extends Exception {
@@ -59,7 +71,9 @@ final class FlagReader {
 
     private Flags flags = new Flags(ServerFlags.all());
     private final List<Note> notes = new ArrayList<>();
+    private final IgnoredDemands ignoredDemands = new IgnoredDemands();
     private boolean fromFile;
+    private boolean isCheckOnly;
     private String ignoredDataDir = "";
 
     /// `--version` was among the arguments.
@@ -87,13 +101,19 @@ final class FlagReader {
         if (flags.get(MemberSetting.VERSION)) {
             throw new VersionRequested(versionToPrint(file, environment));
         }
+        isCheckOnly = flags.get(MemberSetting.CHECK_CONFIG);
         if (file.isEmpty()) {
             readEnvironment(environment);
         } else {
+            var replaced = replacedBy(file, environment);
             if (flags.get(MemberSetting.CONFIG_FILE).isEmpty()) {
                 ignoredDataDir = requestedDataDir(environment);
             }
             readFileAndRelease(file, environment);
+            if (!replaced.isEmpty()) {
+                var text = file + " replaces all flags and variables, ignoring " + String.join(", ", replaced);
+                notes.add(new Note(Level.WARNING, "etcdmain", text));
+            }
         }
         if (!flags.isSet(MemberSetting.INITIAL_CLUSTER_RELEASE) && isUnderDropIn(environment)) {
             flags.putDefault(MemberSetting.INITIAL_CLUSTER_RELEASE.name(), Releases.OLDEST.shortText());
@@ -101,7 +121,26 @@ final class FlagReader {
         OldNames.resolve(flags, notes);
         new FlagValidator(flags, notes, fromFile).validate();
         DefaultHost.fillIn(flags, notes);
+        checkCertificateDemands(environment);
         return flags;
+    }
+
+    private void checkCertificateDemands(Map<String, String> environment) throws ConflictException {
+        var unknownVariables = new TreeMap<>(environment);
+        unknownVariables.keySet().removeIf(variable -> !variable.startsWith(FlagSpec.VARIABLE_PREFIX));
+        flags.specs().forEach(spec -> unknownVariables.remove(spec.environmentVariable()));
+        unknownVariables.forEach(ignoredDemands::addUnknownVariable);
+        var settings = Settings.of(flags);
+        UnaryOperator<String> spelling = fromFile ? ConfigFile::keyOf : name -> "--" + name;
+        ignoredDemands.check(settings, spelling);
+        for (var side : List.of(TlsSide.CLIENT, TlsSide.PEER)) {
+            new CertificateDemand(settings, side).check(spelling, environment);
+        }
+    }
+
+    /// Returns whether `--check-config` was among the arguments.
+    boolean isCheckOnly() {
+        return isCheckOnly;
     }
 
     /// Returns the value of a flag or else of its variable; empty if there is none.
@@ -158,6 +197,20 @@ final class FlagReader {
 
     // Configuration file
 
+    /// Returns the names of the flags and variables that a file replaces, and records the demands among them.
+    private List<String> replacedBy(String path, Map<String, String> environment) {
+        var replaced = new ArrayList<String>();
+        for (var spec : flags.specs()) {
+            boolean isFlag = flags.isSet(spec.name());
+            var value = isFlag ? flags.text(spec.name()) : environment.getOrDefault(spec.environmentVariable(), "");
+            if (!value.isEmpty() && !isCommand(spec) && !APPLY_BESIDE_FILE.contains(spec.name())) {
+                replaced.add(isFlag ? "--" + spec.name() : spec.environmentVariable());
+                ignoredDemands.addReplaced(path, spec, replaced.getLast(), value);
+            }
+        }
+        return replaced;
+    }
+
     /// A requested release applies unless the file has one, because installers write the file.
     private void readFileAndRelease(String path, Map<String, String> environment)
             throws ConflictException, FatalConfigException {
@@ -188,6 +241,7 @@ final class FlagReader {
                         + " (EnvironmentFile= in a systemd unit) and omit --config-file");
             }
             var warnings = ConfigFile.read(text, flags);
+            YamlDocument.forEachScalar(text, (keys, value) -> ignoredDemands.addKey(path, keys, value));
             if (warnings.unquotedRetention()) {
                 notes.add(new Note(
                         Level.WARNING,
@@ -233,8 +287,7 @@ final class FlagReader {
                 continue;
             }
             var value = environment.getOrDefault(variable, "");
-            // Container images often set ETCD_VERSION to the version that they downloaded.
-            if (value.isEmpty() || spec.name().equals(MemberSetting.VERSION.name())) {
+            if (value.isEmpty() || isCommand(spec)) {
                 continue;
             }
             usedVariables.add(variable);
@@ -244,9 +297,9 @@ final class FlagReader {
                 throw new FatalConfigException(
                         "invalid value " + GoStrconv.quote(value) + " for " + variable + ": " + message(e));
             }
-            addNote(Level.INFO, "recognized and used environment variable " + formatVariable(variable, value));
+            addNote(Level.INFO, "recognized and used environment variable " + variable + "=" + shown(spec, value));
         }
-        new TreeMap<>(environment).forEach((variable, value) -> {
+        new TreeSet<>(environment.keySet()).forEach(variable -> {
             if (usedVariables.contains(variable)) {
                 return;
             }
@@ -255,7 +308,8 @@ final class FlagReader {
                         Level.WARNING,
                         "recognized environment variable " + variable + ", but unused: shadowed by corresponding flag");
             } else if (variable.startsWith(FlagSpec.VARIABLE_PREFIX)) {
-                addNote(Level.WARNING, "unrecognized environment variable " + formatVariable(variable, value));
+                // Without its value: images and backup scripts keep secrets in their own variables.
+                addNote(Level.WARNING, "unrecognized environment variable " + variable);
             }
         });
         try {
@@ -272,10 +326,20 @@ final class FlagReader {
         }
     }
 
-    /// Formats a variable for the log. Masks passwords, which charts and images also pass in their own `ETCD_`
-    /// variables, and a PEM file that was given instead of its path.
-    private static String formatVariable(String variable, String value) {
-        return variable + "=" + (variable.contains("PASSWORD") || value.contains(PEM_BLOCK) ? "[hidden]" : value);
+    /// Returns whether a flag replaces the start. Those have no variable, which would keep a service from starting:
+    /// container images often set `ETCD_VERSION` to the version that they downloaded.
+    private static boolean isCommand(FlagSpec spec) {
+        return spec.name().equals(MemberSetting.VERSION.name())
+                || spec.name().equals(MemberSetting.CHECK_CONFIG.name());
+    }
+
+    /// Returns a variable's value for the log, unless it is a secret, `USER:PASSWORD` or a PEM file in place of its
+    /// path. The log itself hides the password of a URL.
+    private static String shown(FlagSpec spec, String value) {
+        boolean hasLogin = value.contains(":")
+                && !value.contains("://")
+                && (value.contains("@") || spec.name().endsWith("-user"));
+        return SECRETS.contains(spec.name()) || hasLogin || value.contains(PEM_BLOCK) ? "[hidden]" : value;
     }
 
     private void addNote(Level level, String text) {

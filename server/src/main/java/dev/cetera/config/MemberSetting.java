@@ -22,6 +22,11 @@ public final class MemberSetting {
             "Path to a YAML or JSON configuration file. Other flags and variables are ignored, except for the initial release.");
     static final Setting<Boolean> VERSION =
             GENERAL.bool("version", "false", "Print the version of the initial cluster release and exit.");
+    static final Setting<Boolean> CHECK_CONFIG = GENERAL.ceteraOnly()
+            .bool(
+                    "check-config",
+                    "false",
+                    "Check the settings and their TLS files as a start does, change nothing, and exit.");
 
     static final FlagGroup MEMBER = new FlagGroup();
     static final Setting<String> NAME =

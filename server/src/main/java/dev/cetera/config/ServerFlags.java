@@ -20,6 +20,9 @@ final class ServerFlags {
                    cetera --version
                    Print the version.
 
+                   cetera --check-config [flags]
+                   Check whether a member accepts these settings, and change nothing.
+
                    cetera -h | --help
                    Describe the flags.
 

@@ -12,6 +12,9 @@ public final class TlsSide {
     public final Setting<String> clientCertFile;
     public final Setting<String> clientKeyFile;
     public final Setting<List<String>> allowedHostname;
+    /// `client` or `peer`.
+    final String role;
+
     final Setting<String> caFile;
     final Setting<String> certFile;
     final Setting<String> keyFile;
@@ -24,6 +27,7 @@ public final class TlsSide {
     private final FlagGroup crlGroup = new FlagGroup();
 
     private TlsSide(String role, String prefix) {
+        this.role = role;
         var connections = role + " connections";
         caFile = group.text(
                 prefix + "ca-file",

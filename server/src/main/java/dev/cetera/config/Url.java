@@ -2,6 +2,7 @@ package dev.cetera.config;
 
 import dev.cetera.config.FlagValues.BadLiteral;
 import dev.cetera.golang.GoStrconv;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -83,6 +84,17 @@ public record Url(String scheme, String host, String port) implements Comparable
     /// Returns whether connections use TLS.
     public boolean isSecure() {
         return scheme.equals("https") || scheme.equals("unixs");
+    }
+
+    /// Returns whether only this host can reach the URL: it is a socket, or on loopback.
+    public boolean isLocal() {
+        try {
+            return isSocketFile()
+                    || host.equals("localhost")
+                    || InetAddress.ofLiteral(host).isLoopbackAddress();
+        } catch (IllegalArgumentException _) {
+            return false;
+        }
     }
 
     static String join(List<Url> urls) {

@@ -7,12 +7,15 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.api.lowlevel.Compose;
 import org.snakeyaml.engine.v2.api.lowlevel.Parse;
@@ -98,6 +101,44 @@ final class YamlDocument {
             // The library's scanner throws this, for example when the text ends inside an escape sequence.
             throw new BadFile("error converting YAML to JSON: yaml: invalid escape sequence");
         }
+    }
+
+    /// Passes on each scalar that is not null, with the keys that lead to it. That includes those which [#parse]
+    /// discards: the earlier values of a repeated key, and the documents after the first.
+    static void forEachScalar(String text, BiConsumer<List<String>, String> action) {
+        var seen = Collections.<Node>newSetFromMap(new IdentityHashMap<>());
+        try {
+            for (var document : new Compose(SETTINGS).composeAllFromString(text)) {
+                visit(document, List.of(), seen, action);
+            }
+        } catch (YamlEngineException _) {
+            // A later document has an alias without its anchor, which etcd never reads.
+        }
+    }
+
+    private static void visit(Node node, List<String> path, Set<Node> seen, BiConsumer<List<String>, String> action) {
+        switch (node) {
+            case ScalarNode scalar
+            when !path.isEmpty() && !(scalar(scalar) instanceof Value.Null) -> action.accept(path, scalar.getValue());
+            case SequenceNode sequence
+            when seen.add(node) -> sequence.getValue().forEach(item -> visit(item, path, seen, action));
+            case MappingNode mapping
+            when seen.add(node) -> {
+                for (var field : mapping.getValue()) {
+                    // A template applies only where it is merged, and may be overridden there.
+                    if (field.getKeyNode() instanceof ScalarNode key && !isTemplate(key, field.getValueNode())) {
+                        var fieldPath = Stream.concat(path.stream(), Stream.of(key.getValue()));
+                        visit(field.getValueNode(), fieldPath.toList(), seen, action);
+                    }
+                }
+            }
+            default -> {}
+        }
+    }
+
+    private static boolean isTemplate(ScalarNode key, Node value) {
+        return key.getValue().equals("<<")
+                || (value.getAnchor().isPresent() && !key.getValue().matches("(?i)(client|peer).*"));
     }
 
     /// Checks the nesting depth before composing, because the YAML library recurses without a limit.

@@ -30,6 +30,15 @@ final class ClusterCaSettings {
     ///
     /// @throws IOException if it is unusable, or another flag contradicts it
     static MemberCertificates open(Config config) throws IOException {
+        return open(config, Path.of(config.dataDir(), "member"));
+    }
+
+    /// Loads the file as [#open(Config)] does, but neither reads nor stores which CAs were dropped.
+    static MemberCertificates openWithoutHistory(Config config) throws IOException {
+        return open(config, Path.of("/dev/null"));
+    }
+
+    private static MemberCertificates open(Config config, Path memberDir) throws IOException {
         rejectCertificateFlags(config, config.security().clients(), TlsSide.CLIENT, "");
         rejectCertificateFlags(config, config.security().peers(), TlsSide.PEER, "peer-");
         reject("peer-cert-allowed-cn", !config.security().peerName().isEmpty());
@@ -47,7 +56,7 @@ final class ClusterCaSettings {
                 urlHosts, settings.get(MemberSetting.CLUSTER_CA_SAN).stream().map(String::strip));
         return new MemberCertificates(
                 file(config),
-                Path.of(config.dataDir(), "member", "dropped-cas"),
+                memberDir.resolve("dropped-cas"),
                 config.name(),
                 hosts.toList(),
                 validity,
@@ -61,7 +70,7 @@ final class ClusterCaSettings {
         LOG.info("issuing certificates with cluster CA " + ca.activeId() + " of " + file + ", which expires at "
                 + ca.activeExpiry());
         urls(config)
-                .filter(url -> !url.isSecure() && !Listeners.isLocal(url))
+                .filter(url -> !url.isSecure() && !url.isLocal())
                 .distinct()
                 .forEach(url -> LOG.warning(
                         "--cluster-ca does not protect " + url + ": it has no TLS and requires no certificate"));

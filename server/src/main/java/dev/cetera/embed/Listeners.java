@@ -58,6 +58,7 @@ public final class Listeners {
     private final Config config;
     private final EventLoops eventLoops;
     private final BooleanSupplier trustedCaRequiresCerts;
+    private final boolean usesDirectory;
     private final TlsPolicy policy;
     private final Config.Tls peerTlsConfig;
     private final Config.Tls clientTlsConfig;
@@ -75,12 +76,26 @@ public final class Listeners {
     ///
     /// @throws IOException if the certificates or other TLS settings are unusable
     public Listeners(Config config, EventLoops eventLoops, BooleanSupplier trustedCaRequiresCerts) throws IOException {
+        this(config, eventLoops, trustedCaRequiresCerts, true);
+    }
+
+    /// Returns listeners that do not use the data directory, and so lack the certificates of auto TLS.
+    static Listeners withoutDirectory(Config config, EventLoops eventLoops) throws IOException {
+        return new Listeners(config, eventLoops, () -> true, false);
+    }
+
+    private Listeners(
+            Config config, EventLoops eventLoops, BooleanSupplier trustedCaRequiresCerts, boolean usesDirectory)
+            throws IOException {
+        this.usesDirectory = usesDirectory;
         this.trustedCaRequiresCerts = trustedCaRequiresCerts;
         this.config = config;
         this.eventLoops = eventLoops;
         var security = config.security();
         policy = TlsSettings.policy(config);
-        memberCertificates = TlsSettings.hasClusterCa(config) ? ClusterCaSettings.open(config) : null;
+        memberCertificates = !TlsSettings.hasClusterCa(config)
+                ? null
+                : usesDirectory ? ClusterCaSettings.open(config) : ClusterCaSettings.openWithoutHistory(config);
         peerTlsConfig =
                 resolveAutoTls(security.peers(), "peer", config.addresses().listenPeer());
         clientTlsConfig = resolveAutoTls(
@@ -122,6 +137,9 @@ public final class Listeners {
         if (!tlsConfig.isEmpty()) {
             LOG.warning("ignoring " + name + " auto TLS since certs given");
             return tlsConfig.withoutAuto();
+        }
+        if (!usesDirectory) {
+            return tlsConfig;
         }
         var directory = Path.of(config.dataDir(), "fixtures", name);
         DirPermissionCheck.warnIfAccessible(Disk.real(), directory);
@@ -166,7 +184,7 @@ public final class Listeners {
     /// Returns whether every peer URL admits only callers with a verified certificate.
     boolean verifiesPeers() {
         boolean requiresCertificate = memberCertificates != null
-                || peerTlsConfig.demand()
+                || TlsSettings.forListener(config, TlsSide.PEER, peerTlsConfig).demand()
                 || !peerTlsConfig.authority().isEmpty()
                 || (!peerTlsConfig.trust().isEmpty() && trustedCaRequiresCerts.getAsBoolean());
         return requiresCertificate && config.addresses().listenPeer().stream().allMatch(Url::isSecure);
@@ -184,8 +202,7 @@ public final class Listeners {
             }
             if (url.isSecure() && tls == null) {
                 var names = TlsSettings.peerNames(config);
-                var tlsConfig =
-                        names.hostnames().isEmpty() ? peerTlsConfig : TlsSettings.withClientCertAuth(peerTlsConfig);
+                var tlsConfig = TlsSettings.forListener(config, TlsSide.PEER, peerTlsConfig);
                 tls = memberCertificates != null
                         ? memberCertificates.server(Port.PEER, policy, names)
                         : openServerTls(
@@ -257,14 +274,9 @@ public final class Listeners {
     ServerTls remoteClientTls() {
         var urls = Stream.concat(config.addresses().listenClient().stream(), httpUrls().stream())
                 .toList();
-        return urls.stream().anyMatch(Url::isSecure) && urls.stream().allMatch(url -> url.isSecure() || isLocal(url))
+        return urls.stream().anyMatch(Url::isSecure) && urls.stream().allMatch(url -> url.isSecure() || url.isLocal())
                 ? clientTls
                 : null;
-    }
-
-    static boolean isLocal(Url url) {
-        var address = NetUtil.createInetAddressFromIpAddressString(url.host());
-        return url.isSocketFile() || url.host().equals("localhost") || (address != null && address.isLoopbackAddress());
     }
 
     /// Returns the listen address for a metrics URL.
@@ -284,8 +296,7 @@ public final class Listeners {
         var tls = clientTls;
         if (tls == null) {
             var names = TlsSettings.clientNames(config);
-            var tlsConfig =
-                    names.equals(AllowedNames.ANY) ? clientTlsConfig : TlsSettings.withClientCertAuth(clientTlsConfig);
+            var tlsConfig = TlsSettings.forListener(config, TlsSide.CLIENT, clientTlsConfig);
             tls = memberCertificates != null
                     ? memberCertificates.server(Port.CLIENT, policy, names)
                     : openServerTls(TlsSide.CLIENT, tlsConfig, url, new ServerTls.Rules(names, Config.PeerAddress.ANY));

@@ -1,5 +1,6 @@
 package dev.cetera.embed;
 
+import dev.cetera.config.CertificateDemand;
 import dev.cetera.config.Config;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.config.TlsSide;
@@ -56,9 +57,12 @@ final class TlsSettings {
         return new AllowedNames(commonNames, hostnames);
     }
 
-    /// Returns TLS settings that require client certificates if a trusted CA is set. The etcd releases that
-    /// restrict names always require them; otherwise a client could bypass the restriction by presenting no
-    /// certificate.
+    /// Returns the settings of a listener at release 3.3, where a trusted CA alone requires no certificate.
+    static Config.Tls forListener(Config config, TlsSide side, Config.Tls tls) {
+        return new CertificateDemand(config.settings(), side).isRestricted() ? withClientCertAuth(tls) : tls;
+    }
+
+    /// Returns TLS settings that require client certificates if a trusted CA is set.
     static Config.Tls withClientCertAuth(Config.Tls tls) {
         return tls.trust().isEmpty()
                 ? tls

@@ -389,8 +389,8 @@ final class CommandLineTest {
                                 Level.INFO,
                                 "pkg/flags",
                                 "recognized and used environment variable ETCD_SNAPSHOT_COUNT=7"),
-                        new Note(Level.WARNING, "pkg/flags", "unrecognized environment variable ETCD_FOO=bar"),
-                        new Note(Level.WARNING, "pkg/flags", "unrecognized environment variable ETCD_MAX_WALS="),
+                        new Note(Level.WARNING, "pkg/flags", "unrecognized environment variable ETCD_FOO"),
+                        new Note(Level.WARNING, "pkg/flags", "unrecognized environment variable ETCD_MAX_WALS"),
                         new Note(
                                 Level.WARNING,
                                 "pkg/flags",

@@ -69,7 +69,7 @@ final class ConfigFileTest {
                     || List.of(FlagSpec.Support.RENAMED, FlagSpec.Support.IGNORED)
                             .contains(spec.support())
                     || spec.help().startsWith("Old name of")
-                    || List.of("version", "config-file").contains(spec.name())) {
+                    || List.of("version", "check-config", "config-file").contains(spec.name())) {
                 continue;
             }
             var key = spec.name() + ":";

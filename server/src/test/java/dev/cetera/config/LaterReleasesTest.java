@@ -118,7 +118,8 @@ final class LaterReleasesTest {
                 backend-batch-interval: 5000000
                 log-outputs: [stderr, a.log]
                 socket-options: {reuse-port: true}
-                client-transport-security: {allowed-hostname: [a, b], allowed-cn: [c]}
+                listen-client-urls: https://127.0.0.1:2379
+                client-transport-security: {trusted-ca-file: ca, allowed-hostname: [a, b], allowed-cn: [c]}
                 peer-transport-security: {skip-client-san-verification: true, client-cert-file: p.crt}
                 discovery-config: {client: {auth: {username: u}}}
                 """).config();

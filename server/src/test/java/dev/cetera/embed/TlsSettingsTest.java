@@ -90,7 +90,7 @@ final class TlsSettingsTest {
     }
 
     /// Returns the server's session.
-    private static SSLSession handshake(ServerTls server, ClientTls client) throws IOException {
+    static SSLSession handshake(ServerTls server, ClientTls client) throws IOException {
         var allocator = UnpooledByteBufAllocator.DEFAULT;
         var serverHandler = server.newHandler(allocator, ServerTls.Protocols.HTTP_1, Runnable::run, 0);
         var clientChannel = new EmbeddedChannel(client.newHandler(allocator, Runnable::run, "127.0.0.1", 1, 0));

@@ -1,5 +1,6 @@
 package dev.cetera.ctl.line;
 
+import dev.cetera.golang.EditDistance;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;

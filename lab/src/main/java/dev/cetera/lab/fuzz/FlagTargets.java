@@ -136,6 +136,7 @@ final class FlagTargets {
         return switch (outcome) {
             case Outcome.Run run -> "run, notes " + Math.min(3, run.notes().size());
             case Outcome.Proxy proxy -> "proxy " + proxy.command();
+            case Outcome.Check _ -> "check";
             case Outcome.Dev _ -> "dev";
             case Outcome.Print _ -> "print";
             case Outcome.UsageError(var message, var _) -> "unreadable " + messagePrefix(message);

@@ -1,13 +1,13 @@
-package dev.cetera.ctl.line;
+package dev.cetera.golang;
 
 import java.util.Locale;
 
-/// Computes the edit distance between two words.
-final class EditDistance {
+/// Computes the edit distance between two words, as Go's command lines do to recognize a misspelled name.
+public final class EditDistance {
     private EditDistance() {}
 
     /// Returns the case-insensitive Levenshtein distance.
-    static int between(String source, String target) {
+    public static int between(String source, String target) {
         var a = source.toLowerCase(Locale.ROOT);
         var b = target.toLowerCase(Locale.ROOT);
         var previousRow = new int[b.length() + 1];
