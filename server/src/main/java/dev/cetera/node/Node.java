@@ -164,6 +164,11 @@ public interface Node extends PeerRequestHandler {
         return null;
     }
 
+    /// Returns the CA flags that would stop requiring certificates at release 3.3; empty if there are none.
+    default String caOnlyFlags() {
+        return "";
+    }
+
     /// Returns whether a downgrade is enabled, as of the last applied entry.
     boolean isDowngrading();
 

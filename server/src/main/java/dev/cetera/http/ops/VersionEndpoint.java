@@ -42,7 +42,8 @@ public final class VersionEndpoint implements HttpRouter.Handler {
             return peerFields(node.readyVersion(), node.lowestEtcdRelease())
                     + field("reported", reported.equals(node.release()) ? null : reported)
                     + field("autoUpgrade", node.autoUpgradeRelease())
-                    + (rejection.isEmpty() ? "" : ",\"certificateRejection\":" + new JsonPrimitive(rejection));
+                    + field("certificateRejection", rejection)
+                    + field("caOnlyFlags", node.caOnlyFlags());
         });
     }
 
@@ -54,7 +55,11 @@ public final class VersionEndpoint implements HttpRouter.Handler {
     }
 
     private static String field(String name, @Nullable Version value) {
-        return value == null ? "" : ",\"" + name + "\":\"" + value.text() + "\"";
+        return field(name, value == null ? "" : value.text());
+    }
+
+    private static String field(String name, String value) {
+        return value.isEmpty() ? "" : ",\"" + name + "\":" + new JsonPrimitive(value);
     }
 
     /// Returns the endpoint for a member that has not opened its data directory yet.

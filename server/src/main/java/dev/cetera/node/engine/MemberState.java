@@ -174,7 +174,7 @@ public final class MemberState {
     public PeerClient.Versions versions() {
         return PeerClient.Versions.ofCetera(
                         release(), membership().version(), readyVersion(), peerReleases.lowestEtcdRelease())
-                .withUpgrade(reportedRelease(), config.autoUpgradeRelease());
+                .withSettings(reportedRelease(), config.autoUpgradeRelease(), config.caOnlyFlags());
     }
 
     /// See [dev.cetera.node.Node#slowCallNanos].

@@ -99,6 +99,9 @@ public final class ReleasePlan {
         if (Feature.TRUSTED_CA_REQUIRES_CERTS.in(target) && !Feature.TRUSTED_CA_REQUIRES_CERTS.in(current)) {
             membership.members().forEach(member -> checkPeerCertificate(member, responses.get(member.id())));
         }
+        if (Feature.TRUSTED_CA_REQUIRES_CERTS.in(current) && !Feature.TRUSTED_CA_REQUIRES_CERTS.in(target)) {
+            membership.members().forEach(member -> checkCaOnlyFlags(member, responses.get(member.id())));
+        }
         boolean areAllHealthy = reports.size() == membership.members().size()
                 && reports.stream().noneMatch(this::isStalled);
         var next = obstacles.isEmpty() && areAllHealthy ? nextStep() : null;
@@ -151,6 +154,16 @@ public final class ReleasePlan {
         if (dialsWithTls && response != null && !response.certificateRejection().isEmpty()) {
             obstacles.add("from 3.4 on, peers with --peer-trusted-ca-file would reject member " + name(member) + " ("
                     + response.certificateRejection() + "); give it a peer certificate that is valid for clients too");
+        }
+    }
+
+    /// Checks that a member goes on requiring certificates.
+    private void checkCaOnlyFlags(Member member, @Nullable Versions response) {
+        if (response != null && !response.caOnlyFlags().isEmpty()) {
+            var flags = response.caOnlyFlags();
+            obstacles.add("member " + name(member) + " requires certificates by " + flags + " alone, so at "
+                    + target.shortText() + " it would admit every caller; restart it with "
+                    + flags.replace("trusted-ca-file", "client-cert-auth"));
         }
     }
 

@@ -245,6 +245,11 @@ public final class LocalNode implements Node {
     }
 
     @Override
+    public String caOnlyFlags() {
+        return state.config().caOnlyFlags();
+    }
+
+    @Override
     public @Nullable Version readyVersion() {
         return state.readyVersion();
     }

@@ -1,6 +1,7 @@
 package dev.cetera.node.spi;
 
 import dev.cetera.bolt.ShrinkPolicy;
+import dev.cetera.config.CertificateDemand;
 import dev.cetera.config.Clustering;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.config.ReleaseDefaults;
@@ -110,6 +111,11 @@ public record MemberConfig(
     /// Returns the release to which this member lets the cluster version rise, or null if it does not.
     public @Nullable Version autoUpgradeRelease() {
         return Releases.byName(settings.get(MemberSetting.AUTO_UPGRADE_RELEASE));
+    }
+
+    /// Returns the CA flags that would stop requiring certificates at release 3.3, joined by ` and `.
+    public String caOnlyFlags() {
+        return String.join(" and ", CertificateDemand.caOnlyFlags(settings));
     }
 
     /// Returns a copy with the defaults of a release for the flags that were not given.

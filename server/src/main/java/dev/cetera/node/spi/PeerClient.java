@@ -46,6 +46,7 @@ public interface PeerClient {
     /// @param certificateRejection its [PeerClient#certificateRejection], at releases that require no certificate
     /// @param reported the server version that its clients see, if that is higher than `server`; otherwise empty
     /// @param autoUpgrade the release of its `--auto-upgrade-release`; empty if it has none
+    /// @param caOnlyFlags its CA flags that would stop requiring certificates at release 3.3, joined by ` and `
     record Versions(
             String server,
             String cluster,
@@ -55,11 +56,12 @@ public interface PeerClient {
             String peersEtcdRelease,
             String certificateRejection,
             String reported,
-            String autoUpgrade) {
+            String autoUpgrade,
+            String caOnlyFlags) {
         private static final String CETERA = "cetera";
 
         public Versions(String server, String cluster, String program, String newest, String ready, String peersEtcd) {
-            this(server, cluster, program, newest, ready, peersEtcd, "", "", "");
+            this(server, cluster, program, newest, ready, peersEtcd, "", "", "", "");
         }
 
         public Versions withCertificateRejection(String rejection) {
@@ -72,7 +74,8 @@ public interface PeerClient {
                     peersEtcdRelease,
                     rejection,
                     reported,
-                    autoUpgrade);
+                    autoUpgrade,
+                    caOnlyFlags);
         }
 
         public Versions withProgram(String newProgram) {
@@ -85,10 +88,11 @@ public interface PeerClient {
                     peersEtcdRelease,
                     certificateRejection,
                     reported,
-                    autoUpgrade);
+                    autoUpgrade,
+                    caOnlyFlags);
         }
 
-        public Versions withUpgrade(Version reportedRelease, @Nullable Version autoUpgradeRelease) {
+        public Versions withSettings(Version reportedRelease, @Nullable Version autoUpgradeRelease, String caOnly) {
             return new Versions(
                     server,
                     cluster,
@@ -98,7 +102,8 @@ public interface PeerClient {
                     peersEtcdRelease,
                     certificateRejection,
                     reportedRelease.text().equals(server) ? "" : reportedRelease.text(),
-                    autoUpgradeRelease == null ? "" : autoUpgradeRelease.text());
+                    autoUpgradeRelease == null ? "" : autoUpgradeRelease.text(),
+                    caOnly);
         }
 
         /// Returns the server version that the member's clients see, up to which it lets the cluster version rise.

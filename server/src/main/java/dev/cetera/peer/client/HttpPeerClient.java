@@ -159,7 +159,8 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
                     text(object.get("peersEtcd")),
                     text(object.get("certificateRejection")),
                     text(object.get("reported")),
-                    text(object.get("autoUpgrade")));
+                    text(object.get("autoUpgrade")),
+                    text(object.get("caOnlyFlags")));
         } catch (JsonParseException | IllegalStateException | UnsupportedOperationException e) {
             LOG.warning("failed to unmarshal the response body got from the peerURL(" + url + ") of member "
                     + MemberId.text(member.id()) + " (malformed version response: " + bodyExcerpt(reply) + ")");

@@ -527,6 +527,31 @@ class ReleaseChangeTest {
     }
 
     @Test
+    void aDowngradeDoesNotOpenAPortThatOnlyACaFileProtects() throws Exception {
+        try (var cluster = started("3.5", THREE_MEMBERS)) {
+            var member = cluster.member("b");
+            member.configure("listen-client-urls", "https://127.0.0.1:1");
+            member.configure("trusted-ca-file", "ca.pem");
+            restart(cluster, member);
+            cluster.advanceTime(9_000);
+            changeRelease(cluster, "3.4");
+
+            assertThat(call(cluster, request(cluster, "3.3")).getObstaclesList())
+                    .singleElement()
+                    .asString()
+                    .startsWith("member b requires certificates by --trusted-ca-file alone")
+                    .endsWith("restart it with --client-cert-auth");
+            cluster.advanceTime(9_000);
+            assertThat(versions(cluster)).containsOnly("3.4/3.4");
+
+            member.configure("client-cert-auth", "true");
+            restart(cluster, member);
+            cluster.advanceTime(9_000);
+            changeRelease(cluster, "3.3");
+        }
+    }
+
+    @Test
     void cancellingADowngradeRestoresTheVersionUnderAnotherLeader() throws Exception {
         try (var cluster = started("3.7", THREE_MEMBERS)) {
             downgrade(cluster, DowngradeAction.ENABLE, "3.6");
