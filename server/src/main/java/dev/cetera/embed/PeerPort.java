@@ -105,7 +105,7 @@ final class PeerPort implements AutoCloseable {
         var node = member.node();
         var clientTls = listeners.remoteClientTls();
         port.serve(
-                services,
+                services.forPeers(),
                 PeerEndpoints.router(node, tls::certificateRejection)
                         .with(AutopilotEndpoints.routes(
                                 node,

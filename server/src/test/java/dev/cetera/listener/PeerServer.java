@@ -62,7 +62,8 @@ public final class PeerServer implements AutoCloseable {
 
     public void serve() throws BindFailure {
         port.serve(
-                new Services(node, LIMITS, new Metrics(Metrics.Detail.BASIC), List.of()), PeerEndpoints.router(node));
+                new Services(node, LIMITS, new Metrics(Metrics.Detail.BASIC), List.of()).forPeers(),
+                PeerEndpoints.router(node));
     }
 
     public InetSocketAddress address() {

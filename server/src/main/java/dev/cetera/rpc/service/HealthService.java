@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// member's [Assessment]. Other names are unknown; a watch on one reports that and stays open. The two messages have
 /// one field each, so no generated code is used. Thread-safe.
 final class HealthService {
-    private static final String NAME = "grpc.health.v1.Health";
+    static final String NAME = "grpc.health.v1.Health";
     private static final String READINESS = "readiness";
     /// `status: SERVING`
     private static final byte[] SERVING = {1 << 3, 1};

@@ -4,6 +4,7 @@ import dev.cetera.api.ceterapb.ChangeReleaseRequest;
 import dev.cetera.api.ceterapb.ClusterStatusGrpc;
 import dev.cetera.api.ceterapb.ClusterStatusRequest;
 import dev.cetera.api.ceterapb.ReleaseGrpc;
+import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.MethodTraits;
@@ -147,6 +148,20 @@ public final class Services extends HandlerRegistry {
                         .map(service -> withInterceptors(
                                 RequestParsingGuard.service(service, maxMessageBytes), node, metrics, new LongAdder()))
                         .toList());
+    }
+
+    /// Returns the registry of the peer port, which may admit callers that the client port rejects. It has only
+    /// what the corruption checks of etcd 3.3 to 3.4.3 call there: HashKV, and the health service for their client.
+    public HandlerRegistry forPeers() {
+        return new HandlerRegistry() {
+            @Override
+            public @Nullable ServerMethodDefinition<?, ?> lookupMethod(String methodName, @Nullable String authority) {
+                boolean isServed =
+                        methodName.equals(MaintenanceGrpc.getHashKVMethod().getFullMethodName())
+                                || methodName.startsWith(HealthService.NAME + "/");
+                return isServed ? methods.get(methodName) : null;
+            }
+        };
     }
 
     /// Makes the gRPC health service report `NOT_SERVING` during a defragmentation.

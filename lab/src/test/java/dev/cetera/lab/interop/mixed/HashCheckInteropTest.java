@@ -1,6 +1,7 @@
 package dev.cetera.lab.interop.mixed;
 
 import static dev.cetera.lab.interop.mixed.MixedCluster.CETERA;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
@@ -13,6 +14,7 @@ import dev.cetera.testkit.TestScope;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -60,6 +62,24 @@ class HashCheckInteropTest {
             awaitAgreement(mixed, leader, revision);
         }
         mixed.verify();
+    }
+
+    /// Unlike later releases, etcd 3.3 calls HashKV over gRPC at the peer port.
+    @Test
+    @Tag("variants")
+    void etcd33GetsTheHashAtThePeerPort() throws Exception {
+        var go = Program.etcd("3.3").withFlags("--experimental-corrupt-check-time=200ms");
+        var cluster = scope.closing(Cluster.of(scope.directory(), 2)).start(List.of(CETERA, go));
+        var twoCalls = Pattern.compile(
+                "grpc_server_handled_total\\{grpc_code=\"OK\",grpc_method=\"HashKV\".*} ([2-9]|\\d\\d)");
+
+        // The second call shows that the first check has ended.
+        cluster.eventually("the leader has asked twice for the hash", () -> {
+            cluster.moveLeader(cluster.member(1));
+            return twoCalls.matcher(cluster.member(0).get("/metrics").body()).find();
+        });
+
+        assertThat(cluster.member(1).logFrom(0)).doesNotContain("hash-kv error", "mismatched hashes");
     }
 
     /// Returns the compacted revision. A tombstone at exactly that revision is kept, but not hashed.
