@@ -32,6 +32,7 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -133,17 +134,21 @@ final class ClientPort implements AutoCloseable {
     /// @param registry the result of [#register]
     void serve(NodeFactory.RunningMember member, HandlerRegistry registry, Consumer<LogLevel> onLogLevelChange) {
         var node = member.node();
-        v2.set(new V2Api(
+        var v2Api = new V2Api(
                 node,
                 config.settings(),
                 TlsSettings.identifiesClients(config),
                 metrics.v2,
                 TimeSource.system(),
-                member.interceptor()));
+                member.interceptor());
+        v2.set(v2Api);
         node.health()
                 .addListener(() -> port.requestReconnects(node.availability().shouldClientsReconnect()));
-        var router = OpsRoutes.forClientPort(node, metrics, onLogLevelChange, () -> stopping);
-        port.serve(registry, config.profiling() == Profiling.SERVED ? OpsRoutes.withPprof(router) : router);
+        // The member has applied its own publication by now, so both auth stores are as recent as its start.
+        Supplier<CompletableFuture<Boolean>> isOpen =
+                () -> CompletableFuture.completedFuture(!node.isAuthEnabled() && !v2Api.isAuthEnabled());
+        var router = OpsRoutes.forClientPort(node, metrics, onLogLevelChange, () -> stopping, isOpen);
+        port.serve(registry, config.profiling() == Profiling.SERVED ? OpsRoutes.withPprof(router, isOpen) : router);
     }
 
     /// Logs that clients are served, and the bound addresses: with host names resolved and port 0 replaced.

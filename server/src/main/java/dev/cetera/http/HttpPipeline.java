@@ -296,7 +296,8 @@ public final class HttpPipeline {
                     queryStart < 0 ? uri : uri.substring(0, queryStart),
                     queryStart < 0 ? "" : uri.substring(queryStart + 1),
                     request.headers(),
-                    body);
+                    body,
+                    ctx.channel().remoteAddress());
             router.serve(
                     routedRequest,
                     reply -> ctx.executor().execute(() -> write(ctx, reply, request.method(), keepAlive)));

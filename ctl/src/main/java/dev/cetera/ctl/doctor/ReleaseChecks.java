@@ -111,7 +111,7 @@ final class ReleaseChecks {
     /// Reports the flags that the target release lacks. Only the command line is visible, not the environment or a
     /// configuration file.
     private static void checkFlags(String member, JsonObject variables, Version target, Findings findings) {
-        if (!(variables.get("cmdline") instanceof JsonArray arguments)) {
+        if (!(variables.get("cmdline") instanceof JsonArray arguments) || arguments.isEmpty()) {
             findings.addNotChecked(member, "its flags: it does not serve /debug/vars", "");
             return;
         }

@@ -108,7 +108,7 @@ public final class GrpcProxy implements AutoCloseable {
             for (var url : flags.get(ProxySetting.METRICS_ADDR)) {
                 serveMetrics(eventLoops, url, security, routes);
             }
-            listener.serve(services, flags.get(ProxySetting.ENABLE_PPROF) ? OpsRoutes.withPprof(routes) : routes);
+            listener.serve(services, flags.get(ProxySetting.ENABLE_PPROF) ? OpsRoutes.withPprof(routes, members::servesWithoutLogin) : routes);
             address = listener.addresses().getFirst();
             if (registration != null) {
                 registration.start();

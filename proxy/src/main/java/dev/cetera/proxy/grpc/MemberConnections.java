@@ -190,6 +190,12 @@ final class MemberConnections implements AutoCloseable {
                 });
     }
 
+    /// Returns whether a member serves a read without a token, as it then does for every client of the proxy.
+    CompletableFuture<Boolean> servesWithoutLogin() {
+        return upstream.call(KVGrpc.getRangeMethod(), HEALTH_READ, HEALTH_SETTINGS)
+                .handle((_, failure) -> failure == null);
+    }
+
     /// Closes the transport but not the callback pool, which the transport needs while closing. Idle pool threads
     /// exit on their own.
     @Override

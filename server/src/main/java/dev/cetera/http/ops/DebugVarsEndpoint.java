@@ -10,11 +10,13 @@ import dev.cetera.http.Response;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import java.lang.management.ManagementFactory;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/// Serves `/debug/vars`: the variables of Go's `expvar` that have an equivalent here. Thread-safe.
+/// Serves `/debug/vars`: the variables of Go's `expvar` that have an equivalent here. `cmdline` is empty, because
+/// any argument of the JVM or of an embedding application can be a secret. Thread-safe.
 record DebugVarsEndpoint(Node node) implements HttpRouter.Handler {
     private static final Gson GSON = new GsonBuilder().disableHtmlEscaping().create();
 
@@ -56,14 +58,7 @@ record DebugVarsEndpoint(Node node) implements HttpRouter.Handler {
                 ? unix.getMaxFileDescriptorCount()
                 : 0;
         var vars = new TreeMap<String, Object>(Map.of(
-                "cmdline",
-                PprofEndpoint.commandLine(),
-                "file_descriptor_limit",
-                fdLimit,
-                "memstats",
-                memory,
-                "raft.status",
-                raft));
+                "cmdline", List.of(), "file_descriptor_limit", fdLimit, "memstats", memory, "raft.status", raft));
         return Response.of(200, "application/json; charset=utf-8", GSON.toJson(vars) + "\n");
     }
 }

@@ -7,8 +7,10 @@ import dev.cetera.metrics.Metrics;
 import dev.cetera.metrics.Registry;
 import dev.cetera.node.Node;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// The routing tables of the operational endpoints.
 public final class OpsRoutes {
@@ -28,12 +30,23 @@ public final class OpsRoutes {
 
     /// Returns the routes of the client port, which include those of [#forMetricsPort].
     public static HttpRouter forClientPort(Node node, Metrics metrics, Consumer<LogLevel> onLogLevelChange) {
-        return forClientPort(node, metrics, onLogLevelChange, () -> false);
+        return forClientPort(
+                node,
+                metrics,
+                onLogLevelChange,
+                () -> false,
+                () -> CompletableFuture.completedFuture(!node.isAuthEnabled()));
     }
 
     /// As [#forClientPort(Node, Metrics, Consumer)], with readiness probes that fail while the member stops.
+    ///
+    /// @param isOpen see [DiagnosticsGuard]
     public static HttpRouter forClientPort(
-            Node node, Metrics metrics, Consumer<LogLevel> onLogLevelChange, BooleanSupplier stopping) {
+            Node node,
+            Metrics metrics,
+            Consumer<LogLevel> onLogLevelChange,
+            BooleanSupplier stopping,
+            Supplier<CompletableFuture<Boolean>> isOpen) {
         return forMetricsPort(node, metrics, () -> !stopping.getAsBoolean())
                 .with(Map.of(
                         "/version",
@@ -41,7 +54,7 @@ public final class OpsRoutes {
                         "/debug/vars",
                         new DebugVarsEndpoint(node),
                         "/config/local/log",
-                        new LogLevelEndpoint(onLogLevelChange)));
+                        new DiagnosticsGuard(new LogLevelEndpoint(onLogLevelChange), isOpen)));
     }
 
     /// Returns the handler for all client requests to a member that abstains. It responds as its `/health` does.
@@ -51,8 +64,10 @@ public final class OpsRoutes {
     }
 
     /// Adds the routes of `--enable-pprof`.
-    public static HttpRouter withPprof(HttpRouter router) {
-        return router.with(Map.of(PprofEndpoint.ROOT, new PprofEndpoint()));
+    ///
+    /// @param isOpen see [DiagnosticsGuard]
+    public static HttpRouter withPprof(HttpRouter router, Supplier<CompletableFuture<Boolean>> isOpen) {
+        return router.with(Map.of(PprofEndpoint.ROOT, new DiagnosticsGuard(new PprofEndpoint(), isOpen)));
     }
 
     /// Serves metrics in the text format of Prometheus.

@@ -1,30 +1,23 @@
 package dev.cetera.http.ops;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.http.HttpRouter.Handler;
 import dev.cetera.http.Request;
 import dev.cetera.http.Response;
+import dev.cetera.logs.Log;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
 import java.text.ParseException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import javax.management.JMException;
 import javax.management.ObjectName;
-import jdk.jfr.Configuration;
-import jdk.jfr.Recording;
 
 /// Serves `/debug/pprof/` with the JVM's equivalents of Go's profiles. Each profile is produced on its own thread,
 /// because it may take a long time. Thread-safe.
 final class PprofEndpoint implements Handler {
-    private static final Pattern PASSWORD_FLAG = Pattern.compile("(?is)(-[^=]*password)(=.*)?");
-    private static final String HIDDEN = "[hidden]";
+    private static final Log LOG = Log.of("embed");
     static final String ROOT = "/debug/pprof/";
     private static final long DEFAULT_SECONDS = 30;
     private static final long MAX_SECONDS = 300;
@@ -38,7 +31,6 @@ final class PprofEndpoint implements Handler {
             <tr><td><a href="goroutine?debug=2">goroutine</a></td><td>the stacks of all threads</td></tr>
             <tr><td><a href="heap?debug=1">heap</a></td>
                 <td>objects by class; gc=1 runs a garbage collection first, which pauses the member</td></tr>
-            <tr><td><a href="cmdline">cmdline</a></td><td>how the process was started</td></tr>
             </table></body></html>
             """;
 
@@ -53,43 +45,19 @@ final class PprofEndpoint implements Handler {
         try {
             return switch (request.path().substring(ROOT.length())) {
                 case "" -> Response.of(200, "text/html; charset=utf-8", INDEX);
-                case "cmdline" -> Response.text(200, String.join("\0", commandLine()));
+                case "cmdline" -> Response.text(200, ""); // see DebugVarsEndpoint
                 case "goroutine" -> Response.text(200, runDiagnosticCommand("threadPrint", "-l"));
                 case "heap", "allocs" -> Response.text(200, heapHistogram(request));
                 case "profile" -> profile(request);
                 default -> Response.error(404, "Unknown profile").withHeader("X-Go-Pprof", "1");
             };
         } catch (IOException | JMException | ParseException e) {
-            return Response.error(500, "Could not create the profile: " + e.getMessage());
+            LOG.warning("cannot create a profile (" + e + ")");
+            return Response.error(500, "Could not create the profile: the server log has the reason");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return Response.error(503, "The member is stopping");
         }
-    }
-
-    /// Returns the program and its arguments, without passwords: the debug endpoints need no authentication.
-    static List<String> commandLine() {
-        var process = ProcessHandle.current().info();
-        var args = new ArrayList<String>();
-        process.command().ifPresent(args::add);
-        process.arguments().ifPresent(arguments -> args.addAll(List.of(arguments)));
-        return withoutPasswords(args);
-    }
-
-    static List<String> withoutPasswords(List<String> args) {
-        var masked = new ArrayList<String>();
-        boolean isPassword = false;
-        for (var arg : args) {
-            var flag = PASSWORD_FLAG.matcher(arg);
-            boolean isFlag = flag.matches();
-            if (isPassword) {
-                masked.add(HIDDEN);
-            } else {
-                masked.add(isFlag && flag.group(2) != null ? flag.group(1) + "=" + HIDDEN : arg);
-            }
-            isPassword = !isPassword && isFlag && flag.group(2) == null;
-        }
-        return masked;
     }
 
     private static String parameter(Request request, String name, String defaultValue) {
@@ -122,20 +90,14 @@ final class PprofEndpoint implements Handler {
         if (!recording.compareAndSet(false, true)) {
             return Response.error(500, "Could not create the profile: another one is in progress");
         }
-        var file = Files.createTempFile("cetera-profile", ".jfr");
-        try (var jfrRecording = new Recording(Configuration.getConfiguration("profile"))) {
-            jfrRecording.start();
-            Thread.sleep(Duration.ofSeconds(seconds));
-            jfrRecording.stop();
-            jfrRecording.dump(file);
+        try {
             return new Response(
                     200,
                     "application/octet-stream",
-                    ByteString.copyFrom(Files.readAllBytes(file)),
+                    FlightRecording.take(Duration.ofSeconds(seconds)),
                     Map.of("Content-Disposition", "attachment; filename=\"profile.jfr\""));
         } finally {
             recording.set(false);
-            Files.delete(file);
         }
     }
 }

@@ -45,6 +45,7 @@ public final class V2Api {
     private final boolean enabled;
     private final boolean explicitlyEnabled;
     private final boolean clientCertAuth;
+    private final AuthKeys authKeys;
     private final AccessControl access;
     private final Map<String, Route> exactRoutes;
     private final Map<String, Route> prefixRoutes;
@@ -66,7 +67,7 @@ public final class V2Api {
                 && settings.get(MemberSetting.V2_DEPRECATION).equals("not-yet");
         this.explicitlyEnabled = settings.isSet(MemberSetting.ENABLE_V2);
         this.clientCertAuth = clientCertAuth;
-        var authKeys = new AuthKeys(node);
+        this.authKeys = new AuthKeys(node);
         var passwords = new Passwords(node);
         this.access = new AccessControl(node, authKeys, passwords, explicitlyEnabled);
         var keys = new KeysEndpoint(node, access, time, metrics, interceptor);
@@ -95,6 +96,11 @@ public final class V2Api {
     /// Returns the number of requests whose response has not started, for a graceful stop.
     public long inFlight() {
         return inFlight.get();
+    }
+
+    /// Returns whether the v2 store's own authentication is enabled.
+    public boolean isAuthEnabled() {
+        return authKeys.isEnabled();
     }
 
     boolean clientCertAuth() {
