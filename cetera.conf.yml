@@ -33,8 +33,9 @@ max-wals: 5
 catch-up-wal-bytes: 0
 # Comma-separated origins allowed by CORS; * allows any. Unless it is set, those on loopback.
 # cors: ""
-# Comma-separated host names accepted in HTTP requests without TLS; * accepts any (from etcd 3.4).
-host-whitelist: "*"
+# Comma-separated host names accepted in HTTP requests without TLS; * accepts any.
+# Unless it is set, programs may use any name, and browsers none that a web site could own.
+# host-whitelist: ""
 # Backend size that raises the NOSPACE alarm; 0 means 2 GiB, a negative value means no limit.
 quota-backend-bytes: 0
 # Shrink the backend file gradually while serving, when much of it is free.

@@ -178,6 +178,25 @@ class V2ProxyTest {
     }
 
     @Test
+    void theProxyAloneDecidesOnPagesAndMarksWhatItForwards() throws Exception {
+        clientUrls.add(serve(exchange -> {
+            var headers = exchange.getRequestHeaders();
+            exchange.getResponseHeaders().add("Access-Control-Allow-Origin", "*");
+            respond(exchange, 200, headers.getFirst("Origin") + " " + headers.containsKey("Via"));
+        }));
+        var proxy = startAndAwaitEndpoints("--cors=http://listed.example");
+        var read = "GET /v2/keys HTTP/1.1\r\nConnection: close\r\nHost: proxy.example\r\n";
+
+        assertThat(sendRaw(proxy, read + "Origin: http://page.example\r\n\r\n")).startsWith("HTTP/1.1 403 ");
+        assertThat(sendRaw(proxy, read + "User-Agent: Mozilla/5.0\r\n\r\n")).startsWith("HTTP/1.1 421 ");
+        assertThat(sendRaw(proxy, read + "\r\n")).endsWith("null true");
+        assertThat(sendRaw(proxy, read + "User-Agent: Mozilla/5.0\r\nOrigin: http://listed.example\r\n\r\n"))
+                .contains("Access-Control-Allow-Origin: http://listed.example")
+                .doesNotContain("*")
+                .endsWith("null true");
+    }
+
+    @Test
     void forwardsRequestsAndResponsesWithTheirHeaders() throws Exception {
         clientUrls.add(serve(V2ProxyTest::echo));
         var proxy = startAndAwaitEndpoints();

@@ -178,7 +178,8 @@ public final class Config {
     /// Access rules for browsers: `--cors` and `--host-whitelist`.
     ///
     /// @param origins the origins allowed by CORS; `*` allows any. Unless the flag is set, loopback is allowed
-    /// @param hosts   the host names accepted in HTTP requests without TLS; `*` or an empty list accepts any
+    /// @param hosts   the host names accepted in HTTP requests without TLS; `*` or an empty list accepts any.
+    ///     Unless the flag is set, a browser may use no name that a web site could own
     public record Web(List<String> origins, List<String> hosts) {}
 
     /// Returns the configuration that the server would run with, given these flags and no environment variables.

@@ -65,10 +65,11 @@ public final class MemberSetting {
                     "Disk space beyond --max-wals for members that catch up; 0 selects the default.");
     public static final Setting<String> CORS = MEMBER.text(
             "cors", "", "Comma-separated origins allowed by CORS; * allows any. Unless it is set, those on loopback.");
-    static final Setting<String> HOST_WHITELIST = MEMBER.text(
+    public static final Setting<String> HOST_WHITELIST = MEMBER.text(
             "host-whitelist",
-            "*",
-            "Comma-separated host names accepted in HTTP requests without TLS; * accepts any (from etcd 3.4).");
+            "",
+            "Comma-separated host names accepted in HTTP requests without TLS; * accepts any. Unless it is set,"
+                    + " programs may use any name, and browsers none that a web site could own.");
     static final Setting<Long> QUOTA_BACKEND_BYTES = MEMBER.signed(
             "quota-backend-bytes",
             "0",

@@ -5,6 +5,7 @@ import dev.cetera.config.Config.Profiling;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.http.BodyAdmissionHandler;
 import dev.cetera.http.CorsAndHostFilter;
+import dev.cetera.http.WebPolicy;
 import dev.cetera.http.json.Gateway;
 import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.http.v2.V2Api;
@@ -82,8 +83,9 @@ final class ClientPort implements AutoCloseable {
         long requestMillis = ConnectionTimeouts.DEFAULT.requestMillis();
         var gateway = new Gateway(inProcess, maxMessageBytes, requestMillis, memory).withRelease(release);
         gateway.attach(eventLoops.heapPool());
+        var webPolicy = WebPolicy.forClientPort(config);
         Supplier<List<ChannelHandler>> beforeRouter = () -> {
-            var handlers = new ArrayList<>(CorsAndHostFilter.handlers(config));
+            var handlers = new ArrayList<>(CorsAndHostFilter.handlers(webPolicy));
             if (config.settings().get(MemberSetting.ENABLE_GRPC_GATEWAY)) {
                 handlers.add(gateway.newHandler());
             }

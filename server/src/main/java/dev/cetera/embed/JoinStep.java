@@ -8,6 +8,7 @@ import dev.cetera.disk.IoErrors;
 import dev.cetera.endpoint.Hosts;
 import dev.cetera.http.HttpRouter;
 import dev.cetera.http.Response;
+import dev.cetera.http.WebPolicy;
 import dev.cetera.listener.HttpListener;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
@@ -126,12 +127,16 @@ final class JoinStep {
             var peerTls = listeners.peerDialTls();
             var _ = listeners.clientAddresses();
             for (var address : listeners.peerAddresses()) {
-                httpListeners.add(HttpListener.bind(eventLoops, address, ConnectionTimeouts.DEFAULT));
+                httpListeners.add(HttpListener.bind(
+                        eventLoops, address, WebPolicy.forPeerPort(config), ConnectionTimeouts.DEFAULT));
                 httpListeners.getLast().serve(peerRoutes(joiner));
             }
             for (var url : config.addresses().listenMetrics()) {
-                httpListeners.add(
-                        HttpListener.bind(eventLoops, listeners.metricsAddress(url), ConnectionTimeouts.DEFAULT));
+                httpListeners.add(HttpListener.bind(
+                        eventLoops,
+                        listeners.metricsAddress(url),
+                        WebPolicy.forMetricsPort(config),
+                        ConnectionTimeouts.DEFAULT));
                 httpListeners.getLast().serve(probeRoutes());
             }
             for (int round = 0; !attempt(joiner, config, eventLoops, peerTls, round); round++) {

@@ -3,6 +3,7 @@ package dev.cetera.embed;
 import dev.cetera.config.Config;
 import dev.cetera.config.Config.MetricsDetail;
 import dev.cetera.config.FeatureGate;
+import dev.cetera.http.WebPolicy;
 import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.listener.HttpListener;
 import dev.cetera.logs.Log;
@@ -241,7 +242,11 @@ final class MemberServer {
     /// without a leader.
     private void serveMetrics(Listeners listeners, Node node) throws IOException {
         for (var url : config.addresses().listenMetrics()) {
-            var port = HttpListener.bind(eventLoops, listeners.metricsAddress(url), ConnectionTimeouts.DEFAULT);
+            var port = HttpListener.bind(
+                    eventLoops,
+                    listeners.metricsAddress(url),
+                    WebPolicy.forMetricsPort(config),
+                    ConnectionTimeouts.DEFAULT);
             metricsListeners.add(port);
             port.serve(OpsRoutes.forMetricsPort(node, metrics, () -> servesClients));
             LOG.info("listening for metrics on " + url);

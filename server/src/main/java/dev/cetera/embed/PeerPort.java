@@ -3,6 +3,8 @@ package dev.cetera.embed;
 import dev.cetera.config.Config;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.config.Url;
+import dev.cetera.http.WebPageGuard;
+import dev.cetera.http.WebPolicy;
 import dev.cetera.listener.MuxListener;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
@@ -57,6 +59,7 @@ final class PeerPort implements AutoCloseable {
         clientListener.dialClientUrlsWith(listeners::clientUrlDialTls);
         clientListener.reportClusterCaWith(listeners::clusterCa);
         clientListener.reportClientCertificatesWith(listeners.seenCertificates()::report);
+        var webPolicy = WebPolicy.forPeerPort(config);
         try {
             this.port = MuxListener.forPeers(
                     eventLoops,
@@ -64,7 +67,7 @@ final class PeerPort implements AutoCloseable {
                     maxMessageBytes,
                     DiskMember.isNew(config) ? MuxListener.StartupPolicy.REFUSE : MuxListener.StartupPolicy.WAIT,
                     release,
-                    () -> List.of(peerTransport.newHandler()),
+                    () -> List.of(new WebPageGuard(webPolicy), peerTransport.newHandler()),
                     ConnectionTimeouts.DEFAULT);
         } catch (Throwable failure) {
             transport.close();

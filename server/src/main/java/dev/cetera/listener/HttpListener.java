@@ -2,6 +2,8 @@ package dev.cetera.listener;
 
 import dev.cetera.http.HttpPipeline;
 import dev.cetera.http.HttpRouter;
+import dev.cetera.http.WebPageGuard;
+import dev.cetera.http.WebPolicy;
 import dev.cetera.http2.DirectServices;
 import dev.cetera.http2.ListenerContext;
 import dev.cetera.net.BindFailure;
@@ -36,7 +38,8 @@ public final class HttpListener implements AutoCloseable {
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     private final CompletableFuture<HttpRouter> routerFuture = new CompletableFuture<>();
 
-    private HttpListener(EventLoops eventLoops, MuxListener.Address address, ConnectionTimeouts timeouts)
+    private HttpListener(
+            EventLoops eventLoops, MuxListener.Address address, WebPolicy webPolicy, ConnectionTimeouts timeouts)
             throws BindFailure {
         socketAddress = address.socket();
         var gate = new ConnectionGate(routerFuture);
@@ -45,7 +48,7 @@ public final class HttpListener implements AutoCloseable {
                 gate,
                 () -> routerFuture.getNow(null),
                 gate,
-                List::of,
+                () -> List.of(new WebPageGuard(webPolicy)),
                 timeouts,
                 connections,
                 Connections.newGroup(),
@@ -97,7 +100,9 @@ public final class HttpListener implements AutoCloseable {
             public void handlerAdded(ChannelHandlerContext ctx) {
                 StartupHold.install(context.readGate(), ctx.channel());
                 var handlers = HttpPipeline.handlers(
-                        context.router(), List.of(), context.timeouts().requestMillis());
+                        context.router(),
+                        context.handlers().get(),
+                        context.timeouts().requestMillis());
                 ctx.pipeline().addLast(new FirstByteTimeout(context));
                 for (var handler : handlers) {
                     ctx.pipeline().addLast(handler);
@@ -135,9 +140,10 @@ public final class HttpListener implements AutoCloseable {
     }
 
     /// Binds an address; connections wait until [#serve].
-    public static HttpListener bind(EventLoops eventLoops, MuxListener.Address address, ConnectionTimeouts timeouts)
+    public static HttpListener bind(
+            EventLoops eventLoops, MuxListener.Address address, WebPolicy webPolicy, ConnectionTimeouts timeouts)
             throws BindFailure {
-        return new HttpListener(eventLoops, address, timeouts);
+        return new HttpListener(eventLoops, address, webPolicy, timeouts);
     }
 
     public void serve(HttpRouter router) {

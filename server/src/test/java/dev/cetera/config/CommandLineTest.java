@@ -304,8 +304,8 @@ final class CommandLineTest {
 
     /// CVE-2018-1099.
     @Test
-    void hostWhitelistIsParsedAndAllowsAnyHostByDefault() {
-        assertThat(((Outcome.Run) read()).config().web().hosts()).containsExactly("*");
+    void hostWhitelistIsParsedAndEmptyByDefault() {
+        assertThat(((Outcome.Run) read()).config().web().hosts()).isEmpty();
         assertThat(((Outcome.Run) read("--host-whitelist=b.example, a.example"))
                         .config()
                         .web()

@@ -7,7 +7,10 @@ import dev.cetera.config.Config;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http.DefaultHttpRequest;
+import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.ReferenceCountUtil;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -24,7 +27,7 @@ final class CorsAndHostFilterTest {
 
     private static String send(Config config, String request, String headers) {
         var channel = new EmbeddedChannel(new HttpServerCodec());
-        CorsAndHostFilter.handlers(config).forEach(channel.pipeline()::addLast);
+        CorsAndHostFilter.handlers(WebPolicy.forClientPort(config)).forEach(channel.pipeline()::addLast);
         channel.writeInbound(Unpooled.copiedBuffer(request + " HTTP/1.1\r\n" + headers + "\r\n", US_ASCII));
         var out = new StringBuilder();
         for (var message = channel.<Object>readOutbound(); message != null; message = channel.readOutbound()) {
@@ -71,7 +74,7 @@ final class CorsAndHostFilterTest {
         ", http://localhost:3000, cross-site, true",
         ", http://localhost/, '', true",
         ", https://[::1]:8443, cross-site, true",
-        ", http://member.example:2379, '', true",
+        ", http://member:2379, '', true",
         ", https://front.example, same-origin, true",
         "'', http://localhost:3000, cross-site, false",
         "*, http://evil.example, cross-site, true",
@@ -82,9 +85,51 @@ final class CorsAndHostFilterTest {
         var response = send(
                 cors == null ? Config.ofFlags() : Config.ofFlags("--cors=" + cors),
                 "POST /v3/kv/put",
-                "Host: member.example:2379\r\nOrigin: " + origin + "\r\nSec-Fetch-Site: " + site + "\r\n");
+                "Host: member:2379\r\nOrigin: " + origin + "\r\nSec-Fetch-Site: " + site + "\r\n");
 
         assertThat(response.lines().findFirst().orElse("")).isEqualTo(isAdmitted ? "" : "HTTP/1.1 403 Forbidden");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--name=m, page.example:2379, false",
+        "--name=m, localhost.page.example, false",
+        "--name=m, 127.0.0.1.page.example, false",
+        "--name=m, page.example., false",
+        "--name=m, localhost:2379, true",
+        "--name=m, etcd:2379, true",
+        "--name=m, 192.0.2.7:2379, true",
+        "--name=m, [::ffff:192.0.2.7]:2379, true",
+        "--advertise-client-urls=http://Etcd.Example:2379, etcd.example:80, true",
+        "--advertise-client-urls=http://etcd.example:2379, page.example, false",
+        "--host-whitelist=page.example, page.example, true",
+        "--host-whitelist=*, page.example, true",
+        "--host-whitelist=, page.example, true",
+        "--cors=*, page.example, true",
+        "--cors=http://page.example, page.example, true",
+        "--cors=http://app.example, page.example, false"
+    })
+    void aBrowserMayUseNoNameThatASiteCouldOwn(String flag, String host, boolean isAdmitted) {
+        var response =
+                send(Config.ofFlags(flag), "POST /v3/kv/put", "Host: " + host + "\r\nOrigin: http://" + host + "\r\n");
+
+        assertThat(response.lines().findFirst().orElse(""))
+                .isEqualTo(isAdmitted ? "" : "HTTP/1.1 421 Misdirected Request");
+    }
+
+    @Test
+    void theFlagsRefuseNoProgramAtOtherPortsAndAdmitNoPageAtThePeerPort() {
+        var program = new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, "/members");
+        program.headers().set("Host", "other.example");
+        assertThat(WebPolicy.forMetricsPort(WITH_WHITELIST).refusal(program, false))
+                .isNull();
+        assertThat(WebPolicy.forPeerPort(WITH_WHITELIST).refusal(program, false))
+                .isNull();
+
+        program.headers().set("User-Agent", "Mozilla/5.0");
+        var peerPort = WebPolicy.forPeerPort(Config.ofFlags("--cors=*", "--host-whitelist=*"));
+        assertThat(peerPort.refusal(program, false)).isNotNull();
+        assertThat(peerPort.refusal(program, true)).as("with TLS").isNull();
     }
 
     @Test

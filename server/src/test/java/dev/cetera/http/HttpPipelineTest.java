@@ -82,7 +82,7 @@ final class HttpPipelineTest {
 
     /// Returns the handlers that precede the router on the client port.
     private static List<ChannelHandler> corsHandlers() {
-        return CorsAndHostFilter.handlers(Config.ofFlags());
+        return CorsAndHostFilter.handlers(WebPolicy.forClientPort(Config.ofFlags()));
     }
 
     /// Returns a connection whose router responds only to `/version`.

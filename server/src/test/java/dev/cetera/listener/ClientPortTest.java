@@ -14,8 +14,10 @@ import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
+import dev.cetera.config.Config;
 import dev.cetera.config.Config.KeepAlive;
 import dev.cetera.embed.RunningMember;
+import dev.cetera.http.WebPolicy;
 import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.logs.LogLines;
 import dev.cetera.metrics.Metrics;
@@ -505,6 +507,7 @@ final class ClientPortTest {
                 var port = HttpListener.bind(
                         eventLoops,
                         new MuxListener.Address(new InetSocketAddress(getLoopbackAddress(), 0), "127.0.0.1:0"),
+                        WebPolicy.forMetricsPort(Config.ofFlags()),
                         new ConnectionTimeouts(300, 60_000, 60_000))) {
             port.serve(OpsRoutes.forClientPort(server.node, server.metrics, _ -> {}));
             try (var socket = new Socket()) {
@@ -634,6 +637,7 @@ final class ClientPortTest {
                     () -> HttpListener.bind(
                             eventLoops,
                             new MuxListener.Address(server.address(), "127.0.0.1:2380"),
+                            WebPolicy.forMetricsPort(Config.ofFlags()),
                             ConnectionTimeouts.DEFAULT));
             assertThat(httpFailure).hasMessage("listen tcp 127.0.0.1:2380: bind: address already in use");
         }

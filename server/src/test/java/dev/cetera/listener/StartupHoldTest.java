@@ -14,6 +14,7 @@ import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.config.Config;
 import dev.cetera.config.Config.KeepAlive;
 import dev.cetera.http.CorsAndHostFilter;
+import dev.cetera.http.WebPolicy;
 import dev.cetera.http.json.Gateway;
 import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.metrics.Metrics;
@@ -92,7 +93,8 @@ final class StartupHoldTest {
                 new KeepAlive(0, 0, 0),
                 metrics,
                 () -> {
-                    var handlers = new ArrayList<>(CorsAndHostFilter.handlers(Config.ofFlags()));
+                    var handlers =
+                            new ArrayList<>(CorsAndHostFilter.handlers(WebPolicy.forClientPort(Config.ofFlags())));
                     handlers.add(gateway.newHandler());
                     return handlers;
                 },
@@ -187,7 +189,8 @@ final class StartupHoldTest {
 
     @Test
     void aHalfClosedProbeOfTheMetricsPortGetsItsResponse() throws IOException {
-        var metricsPort = scope.closing(HttpListener.bind(eventLoops, ANY_PORT, ConnectionTimeouts.DEFAULT));
+        var metricsPort = scope.closing(HttpListener.bind(
+                eventLoops, ANY_PORT, WebPolicy.forMetricsPort(Config.ofFlags()), ConnectionTimeouts.DEFAULT));
         var probe = send(metricsPort.address(), HEALTH.getBytes(US_ASCII));
         probe.shutdownOutput();
         metricsPort.serve(OpsRoutes.forClientPort(node, metrics, _ -> {}));

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Finds members whose keys any website can read and write through the browser of a user who can reach them. This
-/// requires a JSON gateway that accepts foreign origins, with neither authentication nor client certificates. The check
-/// sends such a cross-origin request as a serializable read. Stateless.
+/// requires a JSON gateway that accepts foreign origins or rebound names, with neither authentication nor client
+/// certificates. The check sends the requests of such a page as serializable reads. Stateless.
 final class WebAccessCheck {
     /// Counts the key `\0`.
     private static final String PROBE_REQUEST = "{\"key\":\"AA==\",\"count_only\":true,\"serializable\":true}";
@@ -33,7 +33,7 @@ final class WebAccessCheck {
                     "authentication is off, and any web page can write keys through a browser that reaches "
                             + String.join(", ", names),
                     "# Enable authentication or require client certificates. Or restart the members with --enable-grpc-gateway=false;"
-                            + " on Cetera, it is enough to remove * from --cors.");
+                            + " on Cetera, it is enough to remove * from --cors and --host-whitelist.");
         }
     }
 
@@ -42,6 +42,10 @@ final class WebAccessCheck {
         for (var path : List.of("/v3/kv/range", "/v3alpha/kv/range")) {
             int status = http.postFromForeignOrigin(member.endpoint(), path, PROBE_REQUEST)
                     .status();
+            if (status == 403 && !http.isSecure(member.endpoint())) {
+                status = http.postFromReboundName(member.endpoint(), path, PROBE_REQUEST)
+                        .status();
+            }
             if (status != 404) {
                 return status == 200;
             }

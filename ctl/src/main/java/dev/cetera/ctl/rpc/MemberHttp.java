@@ -6,6 +6,8 @@ import com.google.gson.JsonParser;
 import dev.cetera.endpoint.EndpointAddress;
 import dev.cetera.endpoint.Ipv6Zones;
 import java.io.ByteArrayOutputStream;
+import java.net.InetSocketAddress;
+import java.net.ProxySelector;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -20,6 +22,7 @@ import java.util.concurrent.TimeoutException;
 /// `/health` must never be requested: older releases serve it by proposing a v2 entry, which crashes etcd 3.6.
 public final class MemberHttp implements AutoCloseable {
     private static final int MAX_BODY_BYTES = 4 << 20;
+    private static final String PAGE_ORIGIN = "http://doctor.invalid";
 
     /// That of Go's default HTTP client, with which etcdctl reads metrics.
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
@@ -84,21 +87,47 @@ public final class MemberHttp implements AutoCloseable {
 
     /// Sends a cross-origin POST of the kind that browsers allow without a CORS preflight.
     public Response postFromForeignOrigin(String endpoint, String path, String body) throws InterruptedException {
-        return send(
-                endpoint,
-                path,
-                HttpRequest.newBuilder()
-                        .header("Origin", "http://doctor.invalid")
-                        .header("Content-Type", "text/plain")
-                        .POST(HttpRequest.BodyPublishers.ofString(body)));
+        return send(endpoint, path, postFromPage(body));
+    }
+
+    /// Sends the POST of a page whose own name has come to resolve to the endpoint, which must not use TLS.
+    public Response postFromReboundName(String endpoint, String path, String body) throws InterruptedException {
+        var address = EndpointAddress.parse(endpoint);
+        if (address.isSocketFile()) {
+            return socketFileResponse(endpoint);
+        }
+        // The JDK's client sends another Host only to a proxy, so the endpoint is named as one.
+        var member = ProxySelector.of(new InetSocketAddress(address.host(), address.port()));
+        var client = HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_1_1)
+                .proxy(member)
+                .build();
+        try {
+            return send(client, PAGE_ORIGIN + path, postFromPage(body));
+        } finally {
+            client.shutdownNow();
+        }
+    }
+
+    private static HttpRequest.Builder postFromPage(String body) {
+        return HttpRequest.newBuilder()
+                .header("Origin", PAGE_ORIGIN)
+                .header("Content-Type", "text/plain")
+                .POST(HttpRequest.BodyPublishers.ofString(body));
+    }
+
+    private static Response socketFileResponse(String endpoint) {
+        return Response.noResponse("fetch error: " + endpoint + " is a socket file");
     }
 
     private Response send(String endpoint, String path, HttpRequest.Builder builder) throws InterruptedException {
         var address = EndpointAddress.parse(endpoint);
-        if (address.isSocketFile()) {
-            return Response.noResponse("fetch error: " + endpoint + " is a socket file");
-        }
-        var url = (isSecure(endpoint) ? "https://" : "http://") + address.urlAuthority() + path;
+        return address.isSocketFile()
+                ? socketFileResponse(endpoint)
+                : send(http, (isSecure(endpoint) ? "https://" : "http://") + address.urlAuthority() + path, builder);
+    }
+
+    private Response send(HttpClient client, String url, HttpRequest.Builder builder) throws InterruptedException {
         HttpRequest request;
         try {
             request = builder.uri(Ipv6Zones.toUri(url)).build();
@@ -107,7 +136,7 @@ public final class MemberHttp implements AutoCloseable {
             return Response.noResponse("fetch error: " + e.getMessage());
         }
         var result = new CompletableFuture<Response>();
-        var pending = http.sendAsync(request, info -> {
+        var pending = client.sendAsync(request, info -> {
             var body = new ByteArrayOutputStream();
             return HttpResponse.BodySubscribers.ofByteArrayConsumer(chunk -> {
                 if (!result.isDone()) {

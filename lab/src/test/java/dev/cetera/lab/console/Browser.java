@@ -48,7 +48,8 @@ final class Browser implements AutoCloseable {
                 "--disable-component-update",
                 "--disable-sync",
                 "--disable-dev-shm-usage",
-                "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+                "--host-resolver-rules=MAP *.example 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+                "--no-proxy-server",
                 "--window-size=1400,1200",
                 "--user-data-dir=" + directory.resolve("chromium"));
         if (new UnixSystem().getUid() == 0) {
@@ -190,6 +191,11 @@ final class Browser implements AutoCloseable {
         return String.valueOf(driver.executeScript(
                 "return [...document.querySelectorAll(arguments[0])].map(e => e.innerText).join(' ').replace(/\\s+/g, ' ')",
                 selector));
+    }
+
+    /// Runs a script in the page, and returns its result once that is no longer a pending promise.
+    String evaluate(String script, Object... arguments) {
+        return String.valueOf(driver.executeScript(script, arguments));
     }
 
     void awaitText(String selector, String... parts) {

@@ -8,6 +8,8 @@ import dev.cetera.config.Url;
 import dev.cetera.endpoint.Hosts;
 import dev.cetera.http.BodyAdmissionHandler;
 import dev.cetera.http.HttpRouter;
+import dev.cetera.http.WebPageGuard;
+import dev.cetera.http.WebPolicy;
 import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.listener.HttpListener;
 import dev.cetera.listener.MuxListener;
@@ -28,6 +30,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -103,12 +106,17 @@ public final class GrpcProxy implements AutoCloseable {
             var memberMetrics = new MemberMetricsEndpoint(eventLoops, flags, members::firstUrl);
             shutdownSteps.push(memberMetrics::close);
             var routes = routes(members, memberMetrics, metrics);
-            var listener = bind(eventLoops, listenAddress, security, flags, metrics);
+            var webPolicy = webPolicy(flags);
+            var listener = bind(eventLoops, listenAddress, security, webPolicy, flags, metrics);
             shutdownSteps.push(listener::close);
             for (var url : flags.get(ProxySetting.METRICS_ADDR)) {
-                serveMetrics(eventLoops, url, security, routes);
+                serveMetrics(eventLoops, url, security, webPolicy, routes);
             }
-            listener.serve(services, flags.get(ProxySetting.ENABLE_PPROF) ? OpsRoutes.withPprof(routes, members::servesWithoutLogin) : routes);
+            listener.serve(
+                    services,
+                    flags.get(ProxySetting.ENABLE_PPROF)
+                            ? OpsRoutes.withPprof(routes, members::servesWithoutLogin)
+                            : routes);
             address = listener.addresses().getFirst();
             if (registration != null) {
                 registration.start();
@@ -157,6 +165,13 @@ public final class GrpcProxy implements AutoCloseable {
                         ServerTls.open(tlsConfig, policy, ServerTls.Rules.NONE), ListenerSecurity.Cleartext.REFUSED);
     }
 
+    private static WebPolicy webPolicy(Settings flags) {
+        var addresses = new ArrayList<>(
+                List.of(flags.get(ProxySetting.LISTEN_ADDR), flags.get(ProxySetting.ADVERTISE_CLIENT_URL)));
+        flags.get(ProxySetting.METRICS_ADDR).forEach(url -> addresses.add(url.address()));
+        return WebPolicy.forGrpcProxy(addresses);
+    }
+
     private static HttpRouter routes(
             MemberConnections members, MemberMetricsEndpoint memberMetrics, GrpcProxyMetrics metrics) {
         HttpRouter.Handler health = (_, responder) -> {
@@ -171,6 +186,7 @@ public final class GrpcProxy implements AutoCloseable {
             EventLoops eventLoops,
             InetSocketAddress listenAddress,
             ListenerSecurity security,
+            WebPolicy webPolicy,
             Settings flags,
             GrpcProxyMetrics metrics)
             throws IOException {
@@ -188,11 +204,12 @@ public final class GrpcProxy implements AutoCloseable {
                         flags.get(ProxySetting.GRPC_KEEPALIVE_INTERVAL).toNanos(),
                         flags.get(ProxySetting.GRPC_KEEPALIVE_TIMEOUT).toNanos()),
                 new MuxListener.Traffic(metrics.receivedBytes, metrics.sentBytes),
-                () -> List.of(new BodyAdmissionHandler(eventLoops.clientMemory())),
+                () -> List.of(new WebPageGuard(webPolicy), new BodyAdmissionHandler(eventLoops.clientMemory())),
                 ConnectionTimeouts.DEFAULT);
     }
 
-    private void serveMetrics(EventLoops eventLoops, Url url, ListenerSecurity security, HttpRouter routes)
+    private void serveMetrics(
+            EventLoops eventLoops, Url url, ListenerSecurity security, WebPolicy webPolicy, HttpRouter routes)
             throws IOException {
         if (url.isSecure() && security.tls() == null) {
             throw new IOException("--metrics-addr=" + url + " requires --cert-file and --key-file, or --auto-tls");
@@ -203,6 +220,7 @@ public final class GrpcProxy implements AutoCloseable {
         var listener = HttpListener.bind(
                 eventLoops,
                 new MuxListener.Address(socket, url.address(), url.isSecure() ? security : ListenerSecurity.NONE),
+                webPolicy,
                 ConnectionTimeouts.DEFAULT);
         shutdownSteps.push(listener::close);
         listener.serve(routes);

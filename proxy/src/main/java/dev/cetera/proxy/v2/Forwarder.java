@@ -225,7 +225,9 @@ final class Forwarder {
             var headers = request.headers();
             copyEndToEndHeaders(current.head.headers(), headers);
             headers.set("Host", url.address()).setInt("Content-Length", current.body.readableBytes());
-            headers.add("Via", proxy.via());
+            // The proxy's policy has admitted the page. The member would compare its origin with the new Host.
+            headers.remove("Origin").remove("Sec-Fetch-Site");
+            headers.add("Via", proxy.via()); // also keeps the member from taking the request for a local one
             if (client.channel().remoteAddress() instanceof InetSocketAddress remote) {
                 var hops = new ArrayList<>(headers.getAll("X-Forwarded-For"));
                 hops.add(remote.getAddress().getHostAddress());

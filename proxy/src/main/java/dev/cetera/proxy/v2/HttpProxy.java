@@ -8,6 +8,7 @@ import dev.cetera.http.BodyAdmissionHandler;
 import dev.cetera.http.CorsAndHostFilter;
 import dev.cetera.http.HttpRouter;
 import dev.cetera.http.Response;
+import dev.cetera.http.WebPolicy;
 import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.http2.DirectServices;
 import dev.cetera.listener.MuxListener;
@@ -78,6 +79,7 @@ public final class HttpProxy implements AutoCloseable {
                 eventLoops.clientMemory().requests(),
                 new HttpProxyMetrics());
         var routes = routes(context);
+        var webPolicy = WebPolicy.forClientPort(config);
         peers = fetcher;
         listener = MuxListener.forClients(
                 eventLoops,
@@ -86,7 +88,7 @@ public final class HttpProxy implements AutoCloseable {
                 config.keepAlive(),
                 new MuxListener.Traffic(new Counter(), new Counter()),
                 () -> {
-                    var handlers = new ArrayList<>(CorsAndHostFilter.handlers(config));
+                    var handlers = new ArrayList<>(CorsAndHostFilter.handlers(webPolicy));
                     handlers.add(new RequestHandler(context, routes.keySet()));
                     handlers.add(new BodyAdmissionHandler(eventLoops.clientMemory()));
                     return handlers;

@@ -82,7 +82,7 @@ class LiveDoctorInteropTest {
         assertThat(noSpaceReport.faults()).contains("UNSAFE alarm-nospace m1");
         assertThat(noSpaceReport.messages("alarm-nospace").getFirst())
                 .endsWith("of live keys: \"big\" 100 kB, \"key\" 8 B");
-        // Cetera's default at release 3.3 rejects foreign origins.
+        // Cetera's default rejects foreign origins.
         assertThat(noSpaceReport.findingsOf("open-to-web-pages")).hasSize(release.equals("cetera") ? 0 : 1);
         assertThat(ctl.doctor("--target 3.7").faults())
                 .contains("WARNING alarm-nospace m1")
@@ -103,6 +103,24 @@ class LiveDoctorInteropTest {
         assertThat(inUse.err()).contains(member.dataDir() + " is in use");
         member.kill();
         assertThat(Ceteractl.doctorOnDataDirs("", member).problems()).isEmpty();
+    }
+
+    /// The member of the README has no flags, and this one only those for its directory and its ports.
+    @Test
+    void doctorFindsNothingAtTheDefaultsAndReportsEachWildcard() throws Exception {
+        var member = scope.closing(Member.create(scope.directory(), "default"));
+        var program = Program.underTest().withDefaultRelease();
+        var ctl = Ceteractl.forMember(member.start(program));
+
+        // Other tests may be slowing the disk.
+        assertThat(ctl.doctor("").findings())
+                .allMatch(finding -> finding.check().equals("slow-disk"));
+
+        for (var flag : List.of("--cors=*", "--host-whitelist=*")) {
+            member.terminate();
+            member.start(program, flag);
+            assertThat(ctl.doctor("").findingsOf("open-to-web-pages")).as(flag).hasSize(1);
+        }
     }
 
     private static void applyRemedy(Ceteractl ctl, Finding finding) {

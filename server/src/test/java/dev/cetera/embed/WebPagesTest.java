@@ -1,0 +1,125 @@
+package dev.cetera.embed;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.testkit.LoopbackPorts;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// With the default flags, each port of a member refuses the pages of other sites and serves programs.
+final class WebPagesTest {
+    private static final String PAGE = "Host: page.example:2379\r\n";
+    private static final String BROWSER = "User-Agent: Mozilla/5.0\r\n";
+    private static final String FOREIGN_ORIGIN = "Host: 127.0.0.1\r\nOrigin: https://page.example\r\n";
+    private static final String UPGRADE = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
+            + "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
+
+    private static final int PEER_PORT = LoopbackPorts.freePort();
+    private static final int METRICS_PORT = LoopbackPorts.freePort();
+
+    private static RunningMember member;
+
+    @BeforeAll
+    static void start(@TempDir Path dir) throws Exception {
+        member = new RunningMember(
+                dir,
+                "--unsafe-no-fsync",
+                "--enable-pprof",
+                "--listen-peer-urls=http://127.0.0.1:" + PEER_PORT,
+                "--listen-metrics-urls=http://127.0.0.1:" + METRICS_PORT);
+    }
+
+    @AfterAll
+    static void stop() {
+        member.close();
+    }
+
+    private static int status(String listener, String request, String headers) throws IOException {
+        int port = switch (listener) {
+            case "peer" -> PEER_PORT;
+            case "metrics" -> METRICS_PORT;
+            default -> member.address().getPort();
+        };
+        var body = request.startsWith("P") ? "{}" : "";
+        try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            socket.setSoTimeout(20_000);
+            var text = request + " HTTP/1.1\r\n" + headers + "Content-Length: " + body.length() + "\r\n\r\n" + body;
+            socket.getOutputStream().write(text.getBytes(ISO_8859_1));
+            var line = new BufferedReader(new InputStreamReader(socket.getInputStream(), ISO_8859_1)).readLine();
+            return Integer.parseInt(String.valueOf(line).split(" ", -1)[1]);
+        }
+    }
+
+    /// A browser sends no `Origin` with a same-origin GET.
+    @ParameterizedTest
+    @CsvSource({
+        "client, POST /v3/kv/txn, 200, 421",
+        "client, POST /v3%62eta/kv/txn, 200, 421",
+        "client, GET /v2/keys, 200, 421",
+        "client, HEAD /v%32/keys, 200, 421",
+        "client, PUT /v2/keys/a, 201, 421",
+        "client, DELETE /v2/keys/absent, 404, 421",
+        "client, PUT /config/local/log, 400, 421",
+        "client, GET /debug/vars, 200, 421",
+        "client, GET /debug/pprof/, 200, 421",
+        "client, OPTIONS /v3/kv/put, 200, 421",
+        "client, GET /health, 200, 200",
+        "client, GET /version, 200, 200",
+        "client, GET /metrics, 200, 200",
+        "metrics, GET /metrics, 200, 200",
+        "metrics, GET /livez, 200, 200",
+        "peer, POST /members/join, 400, 403",
+        "peer, POST /leases, 400, 403",
+        "peer, POST /raft, 412, 403",
+        "peer, GET /members, 200, 421",
+        "peer, GET /raft/probing, 200, 421",
+        "peer, GET /version, 200, 200"
+    })
+    void cve20181099PagesAreRefusedAndProgramsServedUnderAnyName(
+            String listener, String request, int ofProgram, int ofReboundPage) throws IOException {
+        var origin = request.matches("(GET|HEAD) .*") ? "" : "Origin: http://page.example:2379\r\n";
+
+        assertThat(status(listener, request, FOREIGN_ORIGIN)).isEqualTo(403);
+        assertThat(status(listener, request, PAGE + BROWSER + origin)).isEqualTo(ofReboundPage);
+        assertThat(status(listener, request, PAGE)).isEqualTo(ofProgram);
+    }
+
+    @Test
+    void aWebSocketIsOpenToLibrariesButNotToPages() throws IOException {
+        var sameOrigin = UPGRADE + PAGE + "Origin: http://page.example:2379\r\n";
+
+        assertThat(status("client", "GET /v3/watch", sameOrigin)).isEqualTo(101);
+        assertThat(status("client", "GET /v3/watch", sameOrigin + BROWSER)).isEqualTo(421);
+        assertThat(status("client", "GET /v3/watch", UPGRADE + FOREIGN_ORIGIN + BROWSER))
+                .isEqualTo(403);
+    }
+
+    @Test
+    void thePeerPortRefusesEveryOriginAndABrowserWithAnotherAgent() throws IOException {
+        assertThat(status("peer", "GET /members", "Host: localhost\r\nOrigin: http://localhost\r\n"))
+                .isEqualTo(403);
+        assertThat(status("peer", "GET /raft/stream/message/1", PAGE + "User-Agent: x\r\nAccept-Language: en\r\n"))
+                .isEqualTo(421);
+    }
+
+    @Test
+    void aPageCannotStartAProfileThroughAnImage() throws IOException {
+        var browser = "Host: localhost\r\n" + BROWSER + "Sec-Fetch-Site: ";
+
+        assertThat(status("client", "GET /debug/pprof/", browser + "cross-site\r\n"))
+                .isEqualTo(403);
+        assertThat(status("client", "GET /debug/pprof/", browser + "none\r\n")).isEqualTo(200);
+        assertThat(status("client", "GET /metrics", browser + "cross-site\r\n")).isEqualTo(200);
+    }
+}
