@@ -25,7 +25,7 @@ class PeerCertificateUpgradeTest {
     final TestScope scope = new TestScope();
 
     @Test
-    void theUpgradeIsRefusedUntilEveryPeerCertificateIsValidForClients() throws Exception {
+    void theUpgradeNeedsCertificatesThatAreValidForClientsAndTheDowngradeDoesNotOpenThePort() throws Exception {
         var ca = new TestCa(scope.directory(), "ca");
         var urls = List.of("https://127.0.0.1:" + freePort(), "https://127.0.0.1:" + freePort());
         var certificates = new ArrayList<SignedCertificate>();
@@ -68,6 +68,13 @@ class PeerCertificateUpgradeTest {
         }
 
         assertThat(commands.ceteractl(upgrade).out()).endsWith("The cluster presents release 3.4.\n");
+
+        var downgrade = commands.ceteractl(Line.of("--command-timeout=30s cluster downgrade 3.3"));
+        assertThat(downgrade.code()).as("%s", downgrade).isOne();
+        assertThat(downgrade.err())
+                .contains("nothing was changed", "restart it with --peer-client-cert-auth")
+                .contains("member m0 requires certificates by --peer-trusted-ca-file alone")
+                .contains("member m1 requires certificates by --peer-trusted-ca-file alone");
     }
 
     private static int freePort() throws IOException {
