@@ -124,7 +124,7 @@ autopilot: false
 # History to keep, always quoted; "0" keeps all. In periodic mode, "24" is hours and "90m" is a duration. In revision mode,
 # "1000" is a number of revisions.
 auto-compaction-retention: "0"
-# periodic or revision. Without this key, a numeric retention is ignored below release 3.6, and all history is kept.
+# periodic or revision. Without this key, a numeric retention counts hours, but etcd before 3.6 ignores it.
 auto-compaction-mode: periodic
 # Serve the v2 API. If this key is present, the v2 store is served even while only v3 auth is enabled.
 # enable-v2: true
