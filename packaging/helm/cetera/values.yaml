@@ -27,6 +27,10 @@ extraEnv: []
 # Quotas and rate limits, such as [{prefix: /registry/events/, max-bytes: 200MiB}]. A change restarts no pod.
 limits: []
 
+# Allows a client or peer port without mutual TLS, which every pod can then reach. It turns no TLS off.
+allowOpenAccess: false
+
+# The chart renders only if both ports have mutual TLS, or with allowOpenAccess.
 tls:
   clusterCa:
     # An existing secret whose key "cluster.pem" is the file of "ceteractl ca init". It gives clients and peers mutual TLS.

@@ -1,3 +1,4 @@
+{{- include "cetera.checkAccess" . -}}
 {{- include "cetera.checkUpgrade" . -}}
 apiVersion: apps/v1
 kind: StatefulSet

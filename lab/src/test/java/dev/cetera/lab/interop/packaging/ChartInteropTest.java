@@ -29,6 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("release")
 class ChartInteropTest {
     private static final String TLS = "--set=tls.client.secretName=client,tls.peer.secretName=peer";
+    private static final String OPEN = "--set=allowOpenAccess=true";
     private static final String OPTIONS = "--set=serviceMonitor.enabled=true,serviceMonitor.labels.team=a"
             + ",antiAffinity=preferred,persistence.storageClassName=fast,priorityClassName=high,nodeSelector.disk=ssd"
             + ",tolerations[0].operator=Exists,imagePullSecrets[0].name=pull,podAnnotations.a=b"
@@ -63,14 +64,62 @@ class ChartInteropTest {
 
     @Test
     void chartPassesLintAndRejectsAMisspelledValue() throws Exception {
-        assertThat(helm("lint --strict CHART").result()).contains("0 chart(s) failed");
+        assertThat(helm("lint --strict CHART " + OPEN).result()).contains("0 chart(s) failed");
         assertThat(helm("lint --strict CHART " + TLS + " " + OPTIONS).result()).contains("0 chart(s) failed");
         var misspelled = helm("template CHART --set=tls.peer.secret=peer");
         assertThat(misspelled.exitCode()).isOne();
         assertThat(misspelled.log()).contains("'secret' not allowed");
-        var rendered = helm("template CHART --set=restore.from=s3://backups/a");
+        var rendered = helm("template CHART --set=restore.from=s3://backups/a " + OPEN);
         assertThat(rendered.exitCode()).isOne();
         assertThat(rendered.log()).contains("restore.from needs 'helm install'");
+    }
+
+    @Test
+    void withoutValuesTheChartFailsWithTheCommandsForACaFile() throws Exception {
+        var install = helm("template db CHART --namespace=prod");
+        assertThat(install.exitCode()).isOne();
+        assertThat(install.log())
+                .contains("ceteractl ca init cluster.pem", "--set tls.clusterCa.secretName=db-ca")
+                .contains("kubectl create secret generic db-ca --namespace prod --from-file=cluster.pem")
+                .contains("--set allowOpenAccess=true")
+                .doesNotContain("--reuse-values", "kind: ");
+    }
+
+    @Test
+    void anOpenPortRendersOnlyOnRequestAndTheRequestTurnsNoTlsOff() throws Exception {
+        var clients = List.of(
+                "secretName=", "secretName=a", "certManager=true", "secretName=a,tls.client.requireCertificate=false");
+        var choices = new ArrayList<>(List.of("tls.clusterCa.secretName=ca"));
+        for (var client : clients) {
+            for (var peer : List.of("secretName=", "secretName=b", "certManager=true")) {
+                choices.add("tls.client." + client + ",tls.peer." + peer);
+            }
+        }
+        int mutual = 0;
+        for (var choice : choices) {
+            var template = "template db CHART --set=" + choice;
+            var allowed = helm(template + " " + OPEN).result();
+            assertThat(allowed).doesNotContain("NetworkPolicy");
+            boolean hasCaFile = allowed.contains("- --cluster-ca=");
+            boolean closesClientPort = hasCaFile || allowed.contains("- --client-cert-auth");
+            boolean closesPeerPort = hasCaFile || allowed.contains("- --peer-client-cert-auth");
+            // Null removes the value, which a release of an older chart lacks too.
+            for (var unasked : List.of(helm(template), helm(template + ",allowOpenAccess=null"))) {
+                if (closesClientPort && closesPeerPort) {
+                    assertThat(unasked.result()).isEqualTo(allowed);
+                } else {
+                    assertThat(unasked.exitCode()).as(choice).isOne();
+                    assertThat(unasked.log().contains("the client port"))
+                            .as(choice)
+                            .isEqualTo(!closesClientPort);
+                    assertThat(unasked.log().contains("the peer port"))
+                            .as(choice)
+                            .isEqualTo(!closesPeerPort);
+                }
+            }
+            mutual += closesClientPort && closesPeerPort ? 1 : 0;
+        }
+        assertThat(mutual).isEqualTo(5);
     }
 
     @Test
@@ -107,7 +156,7 @@ class ChartInteropTest {
                 Cluster.WAIT_TIMEOUT,
                 () -> api.get("/apis/monitoring.coreos.com/v1").contains("ServiceMonitor"));
 
-        for (var release : List.of("plain CHART", "full CHART " + TLS + " " + OPTIONS)) {
+        for (var release : List.of("plain CHART " + OPEN, "full CHART " + TLS + " " + OPTIONS)) {
             var install = helm("install --namespace=strict " + release);
             assertThat(install.result()).contains("STATUS: deployed");
             assertThat(install.log()).doesNotContainIgnoringCase("warning");
@@ -118,7 +167,11 @@ class ChartInteropTest {
                 .contains("full-cetera")
                 .doesNotContain("plain-cetera");
 
-        var upgrade = "upgrade --namespace=strict plain CHART --set=";
+        var withoutItsValues = helm("upgrade --namespace=strict full CHART --set=image.tag=next");
+        assertThat(withoutItsValues.exitCode()).isOne();
+        assertThat(withoutItsValues.log()).contains("If this release has TLS, its values are missing");
+
+        var upgrade = "upgrade --namespace=strict plain CHART " + OPEN + ",";
         for (var change : List.of("persistence.size=16Gi", "persistence.storageClassName=fast")) {
             var refused = helm(upgrade + change + ",replicaCount=1 --timeout=5s");
             assertThat(refused.exitCode()).isOne();

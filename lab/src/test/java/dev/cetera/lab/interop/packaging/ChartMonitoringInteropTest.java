@@ -33,7 +33,7 @@ class ChartMonitoringInteropTest {
     private Job helm(String... arguments) throws Exception {
         var helm = ReferencePrograms.path("helm", "helm").toString();
         var command = new ArrayList<>(List.of("env", "-i", "HOME=" + scope.directory(), helm));
-        command.addAll(List.of("template", "db", CHART.toString(), "--namespace=prod"));
+        command.addAll(List.of("template", "db", CHART.toString(), "--namespace=prod", "--set=allowOpenAccess=true"));
         command.addAll(List.of(arguments));
         return new Job(scope.directory(), command);
     }

@@ -87,9 +87,11 @@ class ChartOperationsInteropTest {
         var ids = memberIds(3);
 
         var upgrade = "upgrade RELEASE CHART --reuse-values" + WAIT_FLAGS + " --set=";
+        assertThat(helmError(upgrade + "auth.rootSecretName=root"))
+                .contains("--reuse-values --set allowOpenAccess=true");
         kubelet.resetRecords();
         kubelet.useOptionsOf(Program.asShipped());
-        helm(upgrade + "auth.rootSecretName=root").result();
+        helm(upgrade + "auth.rootSecretName=root,allowOpenAccess=true").result();
         kubelet.useOptionsOf(Program.underTest());
         assertThat(kubelet.starts()).containsExactly(pod(2), pod(1), pod(0));
         assertThat(kubelet.minReady()).isEqualTo(2);
