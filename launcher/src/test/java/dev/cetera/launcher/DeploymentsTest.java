@@ -14,10 +14,19 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Starts a member with the settings that common installers give etcd. Only addresses and paths differ.
 final class DeploymentsTest {
+    private static final String MUTUAL_TLS_FLAGS = """
+            --name=m --data-dir=$DATA --initial-cluster=m=$TLS
+            --listen-client-urls=$TLS --advertise-client-urls=$TLS
+            --listen-peer-urls=$TLS --initial-advertise-peer-urls=$TLS
+            --cert-file=$PEM --key-file=$KEY --trusted-ca-file=$CA --client-cert-auth=true
+            --peer-cert-file=$PEM --peer-key-file=$KEY --peer-trusted-ca-file=$CA --peer-client-cert-auth=true
+            """;
+
     @TempDir
     private Path dir;
 
@@ -67,13 +76,76 @@ final class DeploymentsTest {
                 "--feature-gates=InitialCorruptCheck=true --watch-progress-notify-interval=5s"
             })
     void startsWithKubeadmFlags(String releaseFlags) throws IOException {
+        serve(MUTUAL_TLS_FLAGS + "--snapshot-count=10000 --listen-metrics-urls=$PLAIN " + releaseFlags, "");
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = '|', textBlock = """
+            Talos    | --auto-tls=false --peer-auto-tls=false --tls-min-version=TLS1.3 --listen-client-http-urls=https://localhost:0
+            k0s      | --tls-min-version=TLS1.2 --enable-pprof=false --cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256
+            Kamaji   | --listen-metrics-urls=$PLAIN --auto-compaction-mode=periodic --auto-compaction-retention=5m
+            vcluster | --listen-metrics-urls=$PLAIN --initial-cluster-state=new --snapshot-count=10000
+            """)
+    void startsWithMutualTlsAndTheFlagsOf(String installer, String flags) throws IOException {
+        assertThat(serve(MUTUAL_TLS_FLAGS + flags, "")).as(installer).doesNotContain("unrecognized");
+    }
+
+    @Test
+    void startsWithEtcdOperatorFlagsAndVariables() throws IOException {
         serve("""
-                --name=cp1 --data-dir=$DATA --initial-cluster=cp1=$TLS --snapshot-count=10000
-                --listen-client-urls=$TLS --advertise-client-urls=$TLS --listen-metrics-urls=$PLAIN
-                --listen-peer-urls=$TLS --initial-advertise-peer-urls=$TLS
-                --cert-file=$PEM --key-file=$KEY --trusted-ca-file=$CA --client-cert-auth=true
-                --peer-cert-file=$PEM --peer-key-file=$KEY --peer-trusted-ca-file=$CA --peer-client-cert-auth=true
-                """ + releaseFlags, "");
+                --name=m --listen-client-urls=$PLAIN --advertise-client-urls=$PLAIN
+                --listen-peer-urls=$PLAIN --initial-advertise-peer-urls=$PLAIN
+                """, "ETCD_DATA_DIR=$DATA ETCD_INITIAL_CLUSTER=m=$PLAIN ETCD_INITIAL_CLUSTER_STATE=new");
+    }
+
+    @Test
+    void startsWithAutobaseVariables() throws IOException {
+        serve("", """
+                ETCD_NAME=m ETCD_DATA_DIR=$DATA ETCD_INITIAL_CLUSTER=m=$TLS ETCD_INITIAL_CLUSTER_STATE=new
+                ETCD_LISTEN_CLIENT_URLS=$TLS ETCD_ADVERTISE_CLIENT_URLS=$TLS ETCD_LISTEN_PEER_URLS=$TLS
+                ETCD_INITIAL_ADVERTISE_PEER_URLS=$TLS ETCD_AUTO_COMPACTION_RETENTION=1 ETCD_TLS_MIN_VERSION=TLS1.2
+                ETCD_CERT_FILE=$PEM ETCD_KEY_FILE=$KEY ETCD_TRUSTED_CA_FILE=$CA ETCD_CLIENT_CERT_AUTH=true
+                ETCD_PEER_CERT_FILE=$PEM ETCD_PEER_KEY_FILE=$KEY ETCD_PEER_TRUSTED_CA_FILE=$CA
+                ETCD_PEER_CLIENT_CERT_AUTH=true
+                """);
+    }
+
+    /// It has CA files, and no `client-cert-auth`.
+    @Test
+    void startsWithPigstyConfigFile() throws IOException {
+        serve(configFile("""
+                client-transport-security: {cert-file: $PEM, key-file: $KEY, trusted-ca-file: $CA}
+                peer-transport-security: {cert-file: $PEM, key-file: $KEY, trusted-ca-file: $CA}
+                auto-compaction-mode: periodic
+                auto-compaction-retention: "24h"
+                logger: zap
+                log-format: json
+                """), "");
+    }
+
+    /// The image sets these variables also when it passes a file.
+    @Test
+    void startsWithBitnamiVariablesBesideAConfigFile() throws IOException {
+        serve(
+                configFile("""
+                client-transport-security: {cert-file: $PEM, key-file: $KEY}
+                peer-transport-security: {auto-tls: true}
+                """),
+                "ETCD_AUTO_TLS=false ETCD_CLIENT_CERT_AUTH=false ETCD_PEER_AUTO_TLS=false ETCD_TRUSTED_CA_FILE=");
+    }
+
+    /// Writes a file with `https` URLs and further keys, and returns its flag.
+    private String configFile(String keys) throws IOException {
+        return "--config-file=" + Files.writeString(dir.resolve("config"), expand("""
+                name: m
+                data-dir: $DATA
+                initial-cluster: m=$TLS
+                initial-cluster-state: new
+                listen-client-urls: $TLS
+                advertise-client-urls: $TLS
+                listen-peer-urls: $TLS
+                initial-advertise-peer-urls: $TLS
+                """ + keys));
     }
 
     /// The archive for installers adds the release.
@@ -95,18 +167,11 @@ final class DeploymentsTest {
         assertThat(log).doesNotContain("unrecognized");
     }
 
+    /// RKE2 writes the same file.
     @Test
     void startsWithK3sConfigFile() throws IOException {
-        var file = Files.writeString(dir.resolve("config"), expand("""
-                name: server-1a2b
-                data-dir: $DATA
-                initial-cluster: server-1a2b=$TLS
-                initial-cluster-state: new
-                listen-client-urls: $TLS
+        var flag = configFile("""
                 listen-client-http-urls: $OTHER
-                advertise-client-urls: $TLS
-                listen-peer-urls: $TLS
-                initial-advertise-peer-urls: $TLS
                 listen-metrics-urls: $PLAIN
                 client-transport-security: {cert-file: $PEM, key-file: $KEY, trusted-ca-file: $CA, client-cert-auth: true}
                 peer-transport-security: {cert-file: $PEM, key-file: $KEY, trusted-ca-file: $CA, client-cert-auth: true}
@@ -119,8 +184,8 @@ final class DeploymentsTest {
                 logger: zap
                 log-outputs:
                 - stderr
-                """));
-        assertThat(serve("--config-file=" + file, "")).startsWith("{").doesNotContain("unknown key");
+                """);
+        assertThat(serve(flag, "")).startsWith("{").doesNotContain("unknown key");
     }
 
     /// The image passes its own variables, some of them empty, with etcd's prefix.
