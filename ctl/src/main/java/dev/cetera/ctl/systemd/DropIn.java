@@ -16,8 +16,10 @@ import java.util.regex.Pattern;
 public record DropIn(DropInDirectory directory) {
     public static final String NAME = "use-cetera.conf";
 
+    /// The script that the unit runs in place of etcd.
+    public static final String FORWARDER = "/usr/lib/cetera/lib/etcd-forwarder";
+
     private static final String DISABLED_NAME = NAME + ".disabled";
-    private static final String FORWARDER = "/usr/lib/cetera/lib/etcd-forwarder";
     private static final Path TEMPLATE = Path.of("/usr/share/cetera", NAME);
     private static final Pattern MOUNT = Pattern.compile("(?m)^(BindReadOnlyPaths=-?" + FORWARDER + ":)([^\\s:]+)");
 

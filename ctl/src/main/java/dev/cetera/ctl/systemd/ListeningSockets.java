@@ -45,12 +45,7 @@ public record ListeningSockets(List<InetSocketAddress> ports, List<Path> files, 
                 .filter(row -> row.size() > UNIX_PATH)
                 .map(row -> proc.resolve("cwd").resolve(row.get(UNIX_PATH)))
                 .toList();
-        var network = Path.of("ns/net");
-        return new ListeningSockets(
-                ports,
-                files,
-                Files.readSymbolicLink(proc.resolve(network))
-                        .equals(Files.readSymbolicLink(Path.of("/proc/self").resolve(network))));
+        return new ListeningSockets(ports, files, Launch.sharesNamespace(proc, "net"));
     }
 
     private static List<List<String>> rows(Path table, int inodeColumn, Set<String> sockets) throws IOException {

@@ -1,8 +1,5 @@
 package dev.cetera.ctl.systemd;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
@@ -10,9 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,8 +26,6 @@ public record MemberProcess(
     /// The mount points of systemd's hierarchy of control groups: unified, hybrid and legacy.
     private static final List<String> HIERARCHIES =
             List.of("/sys/fs/cgroup", "/sys/fs/cgroup/unified", "/sys/fs/cgroup/systemd");
-
-    private static final String CETERA_MAIN_CLASS = "\0dev.cetera.launcher.Main\0";
 
     /// A file of the process.
     ///
@@ -54,7 +47,7 @@ public record MemberProcess(
     /// @throws AccessDeniedException if the caller may not examine the unit's processes
     public static Optional<MemberProcess> find(UnitState unit) throws AccessDeniedException {
         MemberProcess found = null;
-        for (long pid : processes(unit.text("ControlGroup"))) {
+        for (long pid : processes(unit)) {
             try {
                 var process = examine(pid);
                 // A backup job of the unit may have the backend open too.
@@ -70,7 +63,8 @@ public record MemberProcess(
         return Optional.ofNullable(found);
     }
 
-    private static List<Long> processes(String controlGroup) {
+    static List<Long> processes(UnitState unit) {
+        var controlGroup = unit.text("ControlGroup");
         var pids = new ArrayList<Long>();
         for (var hierarchy : controlGroup.isEmpty() ? List.<String>of() : HIERARCHIES) {
             try (var files = Files.walk(Path.of(hierarchy + controlGroup))) {
@@ -99,7 +93,7 @@ public record MemberProcess(
         var executable = proc.resolve("exe");
         return new MemberProcess(
                 handle.get(),
-                Files.readString(proc.resolve("cmdline"), ISO_8859_1).contains(CETERA_MAIN_CLASS),
+                Launch.of(pid).isCetera(),
                 new OpenFile(Files.readSymbolicLink(executable), keyOf(executable)),
                 directoryOf(proc, backend.get()),
                 segment.isEmpty() ? null : directoryOf(proc, segment.get()));
@@ -134,25 +128,8 @@ public record MemberProcess(
         }
     }
 
-    public List<String> arguments() throws IOException {
-        return readStrings("cmdline");
-    }
-
-    /// Returns the variables with which it was started, except the empty ones, which etcd ignores.
-    public Map<String, String> variables() throws IOException {
-        var variables = new HashMap<String, String>();
-        for (var variable : readStrings("environ")) {
-            int equals = variable.indexOf('=');
-            if (equals > 0 && equals < variable.length() - 1) {
-                variables.putIfAbsent(variable.substring(0, equals), variable.substring(equals + 1));
-            }
-        }
-        return variables;
-    }
-
-    private List<String> readStrings(String file) throws IOException {
-        var bytes = Files.readAllBytes(proc(handle.pid()).resolve(file));
-        return List.of(new String(bytes, UTF_8).split("\0", -1));
+    public Launch launch() throws IOException {
+        return Launch.of(handle.pid());
     }
 
     /// Returns the path under which the host finds a file of the process.

@@ -28,7 +28,8 @@ final class ForceNewClusterCheck {
 
     /// Examines the settings of etcd's process, and the present contents of its configuration file.
     static void ofEtcd(MemberProcess process, ClusterHealth health) throws CommandException, IOException {
-        if (health.members().size() != 1 && isSet(process.arguments(), process.variables(), process::resolve)) {
+        var launch = process.launch();
+        if (health.members().size() != 1 && isSet(launch.arguments(), launch.variables(), process::resolve)) {
             throw Move.refusal("etcd runs with" + REMEDY + "restart the unit");
         }
     }

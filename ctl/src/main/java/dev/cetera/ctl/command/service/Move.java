@@ -49,13 +49,9 @@ record Move(
 
     /// Examines the unit that the arguments name. With `--yes`, it first takes the unit's lock until the session ends.
     static Move open(Session session) throws CommandException, IOException, InterruptedException {
-        session.require(session.args().size() <= 1, "the command takes at most one unit");
+        var unit = unitOf(session);
         var _ = session.target(); // prompts for a password, and fails on a bad flag
         var progress = new Progress(session.terminal().out());
-        var unit = Unit.find(session.args().isEmpty() ? "etcd" : session.arg(0));
-        if (!Integer.valueOf(0).equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid"))) {
-            throw refusal("only root can examine and change " + unit);
-        }
         if (session.flags().isTrue("yes")) {
             lock(session, unit, progress);
         }
@@ -76,6 +72,16 @@ record Move(
                 DropIn.of(unit, state),
                 MemberProcess.find(state).orElse(null),
                 record);
+    }
+
+    /// Returns the unit that the arguments name, if the caller is root.
+    static Unit unitOf(Session session) throws CommandException, IOException, InterruptedException {
+        session.require(session.args().size() <= 1, "the command takes at most one unit");
+        var unit = Unit.find(session.args().isEmpty() ? "etcd" : session.arg(0));
+        if (!Integer.valueOf(0).equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid"))) {
+            throw refusal("only root can examine and change " + unit);
+        }
+        return unit;
     }
 
     private static void lock(Session session, Unit unit, Progress progress) throws IOException {

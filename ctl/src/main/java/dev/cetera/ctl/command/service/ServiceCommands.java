@@ -43,7 +43,12 @@ public final class ServiceCommands {
                                     YES,
                                     DATA_DIR,
                                     WAL_DIR)
-                            .withDescription(DESCRIPTION)));
+                            .withDescription(DESCRIPTION),
+                    Command.<Session>of(
+                                    "check-config [unit]",
+                                    "Checks that the installed Cetera accepts the settings with which a unit runs",
+                                    session -> SettingsCheck.run(session))
+                            .withDescription("Run it as root. The default unit is etcd. It changes nothing.\n\n")));
 
     private ServiceCommands() {}
 }

@@ -69,6 +69,7 @@ record TakeOver(Move move, Session session, Progress progress) {
         printPlan(process, etcd, files, health);
         requireConfirmedCommands();
         ForceNewClusterCheck.ofEtcd(process, health);
+        SettingsCheck.requireAccepted(process.launch(), session.terminal().err());
         requireNoObjection(etcd);
         if (!session.flags().isTrue("yes")) {
             requireHealthy(health, files);
@@ -87,11 +88,11 @@ record TakeOver(Move move, Session session, Progress progress) {
                     + etcd.release().shortText() + ", so the cluster version becomes " + Releases.OLDEST.shortText()
                     + ".");
         }
-        if (process.variables().containsKey("ETCD_AUTO_UPGRADE_RELEASE")) {
+        if (process.launch().variables().containsKey("ETCD_AUTO_UPGRADE_RELEASE")) {
             progress.line("The unit sets ETCD_AUTO_UPGRADE_RELEASE. If the cluster version rises, the way back needs"
                     + " a downgrade.");
         }
-        if (process.variables().containsKey("ETCD_INITIAL_CLUSTER_RELEASE")) {
+        if (process.launch().variables().containsKey("ETCD_INITIAL_CLUSTER_RELEASE")) {
             progress.line("The unit sets ETCD_INITIAL_CLUSTER_RELEASE, so without its data it creates an empty cluster."
                     + " Remove that variable.");
         }

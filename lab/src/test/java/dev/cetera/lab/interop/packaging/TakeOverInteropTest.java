@@ -6,6 +6,7 @@ import static dev.cetera.lab.interop.packaging.EtcdUnit.ETCD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.testkit.TestScope;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -125,6 +126,54 @@ class TakeOverInteropTest {
         sandbox.run("etcdctl user grant-role root root; etcdctl auth enable");
         unit.assertRefuses("take-over --yes", "root role");
         unit.assertRefuses("take-over --yes --user app:secret", "needs the root role");
+    }
+
+    @Test
+    void settingsThatCeteraRefusesLeaveEtcdRunning() throws Exception {
+        var start = "ExecStart=/usr/bin/etcd --name '' --data-dir /srv/data";
+        for (var demand : List.of(" --client-cert-auth", "\nEnvironment=ETCD_CLIENT_CERT_AUTH=true")) {
+            unit.write("Type=notify", "Environment=ETCD_ROOT_PASSWORD=hunter2", start + demand);
+            service.restart();
+
+            for (var command : List.of("take-over", "take-over --yes", "check-config")) {
+                unit.assertRefuses(command, "client-cert-auth", "'cetera --check-config' has failed");
+            }
+            assertThat(unit.run("take-over").failed()).doesNotContain("hunter2", "add --yes");
+            assertThat(sandbox.run("etcdctl lease list")).doesNotContain(EtcdUnit.LEASE_ID);
+        }
+
+        unit.write("Type=notify", start);
+        service.restart();
+        unit.takeOver();
+        assertThat(unit.run("check-config").succeeded()).contains("accepts the settings");
+        service.stop();
+        unit.assertRefuses("check-config", "no process of etcd.service is a member");
+
+        var gateway = new EtcdUnit(new Service(sandbox, "gateway"), "");
+        gateway.write("Type=notify", "ExecStart=/usr/bin/cetera gateway start");
+        gateway.service().restart();
+        assertThat(gateway.run("check-config").succeeded()).contains("runs 'gateway'");
+    }
+
+    @Test
+    void theCheckReadsTheConfigurationFileAsTheUnitDoes() throws Exception {
+        sandbox.run("""
+                mkdir /srv/settings /srv/mounted
+                echo 'data-dir: /var/lib/etcd/private' | install -m 640 -g adm /dev/fd/0 /srv/settings/etcd.yml
+                """);
+        unit.write("""
+                Type=notify
+                User=etcd
+                SupplementaryGroups=adm
+                BindReadOnlyPaths=/srv/settings:/srv/mounted
+                WorkingDirectory=/srv
+                ExecStart=/usr/bin/etcd --config-file mounted/etcd.yml""");
+        service.restart();
+        assertThat(unit.run("take-over").succeeded()).contains("add --yes");
+
+        sandbox.run("chgrp root /srv/settings/etcd.yml");
+
+        unit.assertRefuses("take-over --yes", "mounted/etcd.yml", "denied");
     }
 
     @ParameterizedTest
