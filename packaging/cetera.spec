@@ -9,6 +9,8 @@
 %global __requires_exclude ^lib(java|jli|jvm|net|nio)[.]so
 # "AutoProv: no" would also drop config(cetera), which the package requires of itself.
 %global __provides_exclude_from ^/usr/
+# Exists from the failed check of an upgrade to the end of its transaction.
+%global restart_guard /run/systemd/system/cetera.service.d/cetera-upgrade.conf
 
 Name: cetera
 Version: %{cetera_version}
@@ -16,7 +18,7 @@ Release: %{cetera_release}
 Summary: Distributed key-value store compatible with etcd
 License: Apache-2.0 AND GPL-2.0-only WITH Classpath-exception-2.0
 Provides: user(cetera) group(cetera)
-Requires: coreutils sed
+Requires: coreutils sed /usr/bin/nsenter
 Requires(pre): /usr/sbin/useradd
 Recommends: ca-certificates
 
@@ -34,9 +36,18 @@ getent passwd cetera >/dev/null ||
   useradd --system --user-group --no-create-home --home-dir /var/lib/cetera --shell /sbin/nologin cetera
 
 %post
+. /usr/lib/cetera/lib/scriptlets.sh
+protect_settings
 # The directory is not part of the package, so that a removal keeps it. A first installation starts nothing.
 [ -e /var/lib/cetera ] || install -d -m 700 -o cetera -g cetera /var/lib/cetera
-[ ! -d /run/systemd/system ] || systemctl daemon-reload || true
+if [ -d /run/systemd/system ]; then
+  rm -f %{restart_guard}
+  # The restart is a later script of the package that is being replaced, so only systemd can prevent it.
+  if [ "$1" != 1 ] && ! may_restart_member; then
+    mkdir -p "$(dirname %{restart_guard})" && printf '[Unit]\nRefuseManualStop=yes\n' >%{restart_guard}
+  fi
+  systemctl daemon-reload || true
+fi
 
 %preun
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
@@ -46,14 +57,23 @@ fi
 %postun
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload || true
+  member=cetera.service
+  [ ! -e %{restart_guard} ] || member=
   # The restart ends only when the member has a quorum. It continues after the timeout.
-  [ "$1" = 0 ] || timeout 30 systemctl try-restart cetera.service cetera-backup.service ||
+  [ "$1" = 0 ] || timeout 30 systemctl try-restart $member cetera-backup.service ||
     echo "cetera.service is not ready. Check 'systemctl status cetera' before you upgrade the next member." >&2
+fi
+
+%posttrans
+if [ -e %{restart_guard} ]; then
+  rm -f %{restart_guard}
+  rmdir --ignore-fail-on-non-empty "$(dirname %{restart_guard})"
+  systemctl daemon-reload || true
 fi
 
 %files
 %defattr(-,root,root)
-%config(noreplace) /etc/default/cetera
+%config(noreplace) %attr(600,root,root) /etc/default/cetera
 %config(noreplace) %attr(600,root,root) /etc/default/cetera-backup
 /usr/bin/*
 /usr/lib/cetera

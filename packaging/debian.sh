@@ -16,6 +16,7 @@ add_host_files() {
   mkdir -p "$target"/{usr/bin,usr/lib/cetera,usr/share/man/man1} "$doc"
   cp -R "$tree"/{bin,lib,runtime} "$target/usr/lib/cetera"
   sed -i '1c#!/bin/bash' "$target"/usr/lib/cetera/bin/*
+  install -m 644 "$root/packaging/scriptlets.sh" "$target/usr/lib/cetera/lib"
   # For use-cetera.conf.
   write_forwarder etcd none "$target/usr/lib/cetera/lib/etcd-forwarder"
   # The names of etcd stay out of /usr/bin, which leaves them to etcd-server and etcd-client.
@@ -60,7 +61,7 @@ EOF
   install -m 644 "$work/control" "$deb/DEBIAN"
   install -m 755 "$files"/{postinst,prerm,postrm} "$deb/DEBIAN"
   normalize "$deb"
-  chmod 600 "$deb/etc/default/cetera-backup"
+  chmod 600 "$deb"/etc/default/*
   # One thread: xz splits its input differently when it has several. Level 6 takes five times as long.
   quietly dpkg-deb --root-owner-group -Zxz -z1 --threads-max=1 --build "$deb" "$results/cetera_${deb_version}_$arch.deb"
 }

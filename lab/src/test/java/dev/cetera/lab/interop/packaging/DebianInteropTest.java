@@ -33,6 +33,10 @@ class DebianInteropTest {
         assertThat(sandbox.run("systemd-analyze verify cetera.service 2>&1")).isEmpty();
         sandbox.run("systemd-analyze security --offline=true --threshold=20 cetera.service");
         assertThat(sandbox.run("stat -c '%U %a' /var/lib/cetera")).isEqualTo("cetera 700");
+        assertThat(sandbox.run("dpkg-deb --contents \"$1\" | grep 'etc/default/.'", Packages.inSandbox(".deb"))
+                        .lines())
+                .hasSize(2)
+                .allMatch(line -> line.startsWith("-rw------- root/root"));
         assertThat(sandbox.run("dpkg --listfiles cetera"))
                 .contains("/man1/cetera.1.gz", "/man1/ceteractl.1.gz", "/usr/share/cetera/monitoring/alerts.yaml")
                 .contains("/usr/share/doc/cetera/NOTICE");
@@ -73,6 +77,24 @@ class DebianInteropTest {
         assertThat(sandbox.run("cat /proc/$1/maps", service.pid())).contains("launcher.aot");
         assertThat(sandbox.run("ceteractl get key; tail -n 1 /etc/default/cetera"))
                 .isEqualTo("key\nvalue\nETCD_NAME=kept");
+    }
+
+    @Test
+    void anUpgradeRestartsTheMemberOnlyIfTheCheckOfItsSettingsPasses() throws Exception {
+        var sandbox = newSandboxWithPackage();
+        var upgrade = RefusedUpgrade.prepare(sandbox);
+        var file = Packages.inSandbox(".deb");
+
+        upgrade.assertLeavesTheMemberRunning("dpkg --install", file, "client-cert-auth");
+        assertThat(sandbox.run("dpkg --status cetera")).contains("Status: install ok installed");
+
+        upgrade.correctTheSettings();
+        sandbox.run("mv /usr/bin/nsenter /root");
+        upgrade.assertLeavesTheMemberRunning("dpkg --install", file, "nsenter");
+
+        sandbox.run("mv /root/nsenter /usr/bin; chown :adm /etc/default/cetera; chmod 640 /etc/default/cetera");
+        upgrade.assertRestartsTheMember("dpkg --install", file);
+        assertThat(sandbox.run("stat -c '%G %a' /etc/default/cetera")).isEqualTo("adm 640");
     }
 
     @Test

@@ -26,7 +26,7 @@ class RpmInteropTest {
             {
               printf '%s\\n' 'Name: base' 'Version: 1' 'Release: 1' 'Summary: base' 'License: none'
               echo 'Provides: system-release(releasever) = 1'
-              echo 'Provides: coreutils sed /bin/sh /bin/bash /usr/bin/env /usr/sbin/useradd rtld(GNU_HASH)'
+              echo Provides: coreutils sed /bin/{sh,bash} /usr/bin/{env,nsenter} /usr/sbin/useradd 'rtld(GNU_HASH)'
               /usr/lib/rpm/elfdeps --provides /lib/*-linux-gnu/{ld-linux*,lib{c,dl,m,pthread,rt,z,gcc_s,stdc++}}.so.? |
                 sed 's/^/Provides: /'
               printf '%s\\n' %description %files
@@ -36,13 +36,14 @@ class RpmInteropTest {
             """;
 
     /// Builds a package with the version that snapshots had before it contained the commit's time. It has the same
-    /// scriptlets and settings, and its `etcd` only prints a word.
+    /// settings, and its `etcd` only prints a word. As in commit 1d39273d, its script always restarts the member.
     private static final String BUILD_EARLIER = """
             mkdir /tmp/files && cd /tmp/files
             rpm2archive --nocompression - <"$1" | tar --extract --exclude=runtime --exclude=jars --exclude='*.aot'
             printf '#!/bin/sh\\necho earlier' >usr/lib/cetera/bin/etcd
+            grep -v '|| member=$' /shared/cetera.spec >/tmp/earlier.spec
             rpmbuild -bb -D '_topdir /tmp/rpm' -D 'cetera_files /tmp/files' -D 'cetera_version 0.1.0~SNAPSHOT' \
-              -D 'cetera_release 1' /shared/cetera.spec
+              -D 'cetera_release 1' /tmp/earlier.spec
             mv /tmp/rpm/RPMS/*/*.rpm /tmp/earlier.rpm
             """;
 
@@ -57,8 +58,8 @@ class RpmInteropTest {
         assertThat(sandbox.run("rpm --query cetera"))
                 .isEqualTo(sandbox.run("rpm --query --package \"$1\"", Packages.inSandbox(".rpm")));
         assertThat(sandbox.run("rpm --query --provides cetera").lines()).allMatch(line -> line.contains("cetera"));
-        assertThat(sandbox.run("rpm --verify cetera; stat -c '%U %a' /var/lib/cetera /etc/default/cetera-backup"))
-                .isEqualTo("cetera 700\nroot 600");
+        assertThat(sandbox.run("rpm --verify cetera; stat -c '%U %a' /var/lib/cetera /etc/default/cetera*"))
+                .isEqualTo("cetera 700\nroot 600\nroot 600");
         assertThat(sandbox.run("rpm --query --requires cetera").lines().filter(line -> line.startsWith("lib")))
                 .isNotEmpty()
                 .allMatch(line -> line.matches("lib(c|dl|m|pthread|rt|z|gcc_s|stdc\\+\\+)\\.so.*"));
@@ -72,6 +73,23 @@ class RpmInteropTest {
         installOrUpgrade(sandbox);
         service.restart();
         assertThat(sandbox.run("ceteractl get key")).isEqualTo("key\nvalue");
+    }
+
+    @Test
+    void anUpgradeRestartsTheMemberOnlyIfTheCheckOfItsSettingsPasses() throws Exception {
+        var sandbox = newSandbox();
+        installOrUpgrade(sandbox);
+        buildEarlier(sandbox);
+        var upgrade = RefusedUpgrade.prepare(sandbox);
+        var file = Packages.inSandbox(".rpm");
+        sandbox.run("rpm --upgrade --oldpackage --justdb --noscripts /tmp/earlier.rpm");
+
+        upgrade.assertLeavesTheMemberRunning("dnf --assumeyes install", file, "client-cert-auth");
+        upgrade.assertLeavesTheMemberRunning("dnf --assumeyes reinstall", file, "client-cert-auth");
+        assertThat(sandbox.run("rpm --query cetera")).isEqualTo(sandbox.run("rpm --query --package \"$1\"", file));
+
+        upgrade.correctTheSettings();
+        upgrade.assertRestartsTheMember("dnf --assumeyes reinstall", file);
     }
 
     @Test
@@ -115,14 +133,11 @@ class RpmInteropTest {
 
     @Test
     void copiedLaunchersSettingsAndDataOutlastAnUpgrade() throws Exception {
-        Files.copy(
-                Program.repository().resolve("packaging/cetera.spec"),
-                scope.directory().resolve("cetera.spec"));
         var sandbox = newSandbox();
         var release = Objects.requireNonNull(Releases.byName("3.5")).text();
         sandbox.run("tar -C /usr/local/bin --strip-components=1 -xf /packages/etcd-v$1-linux-*.tar.gz", release);
         assertThat(sandbox.run("! /usr/local/bin/etcd 2>&1")).contains("install its Debian package or RPM");
-        sandbox.run(BUILD_EARLIER, Packages.inSandbox(".rpm"));
+        buildEarlier(sandbox);
         install(sandbox, "/tmp/earlier.rpm");
         assertThat(sandbox.run("/usr/local/bin/etcd")).isEqualTo("earlier");
         sandbox.run("echo kept | tee /etc/default/cetera /var/lib/cetera/data");
@@ -163,6 +178,13 @@ class RpmInteropTest {
                     .isEqualTo("v2\n/key\nv3");
         }
         assertThat(sandbox.run("/usr/local/bin/etcdutl version")).startsWith("etcdutl version: 3.3");
+    }
+
+    private void buildEarlier(Sandbox sandbox) throws Exception {
+        Files.copy(
+                Program.repository().resolve("packaging/cetera.spec"),
+                scope.directory().resolve("cetera.spec"));
+        sandbox.run(BUILD_EARLIER, Packages.inSandbox(".rpm"));
     }
 
     private Sandbox newSandbox() throws Exception {

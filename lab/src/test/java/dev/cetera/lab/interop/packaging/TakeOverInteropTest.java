@@ -130,7 +130,7 @@ class TakeOverInteropTest {
 
     @Test
     void settingsThatCeteraRefusesLeaveEtcdRunning() throws Exception {
-        var start = "ExecStart=/usr/bin/etcd --name '' --data-dir /srv/data";
+        var start = "ExecStart=/usr/bin/etcd --data-dir /srv/data --wal-dir ''";
         for (var demand : List.of(" --client-cert-auth", "\nEnvironment=ETCD_CLIENT_CERT_AUTH=true")) {
             unit.write("Type=notify", "Environment=ETCD_ROOT_PASSWORD=hunter2", start + demand);
             service.restart();
