@@ -319,7 +319,11 @@ final class KeepAliveManager {
                 lastFailure = failure;
                 // Members renew in order and end the stream when they reject a renewal. The oldest pending lease may be
                 // the cause, so it goes last from now on, where it cannot block the others again.
-                if (failure != null && !failure.mayPass() && !pending.isEmpty()) {
+                // A stale token is not its fault, and the next stream has a new one.
+                if (failure != null
+                        && !failure.mayPass()
+                        && !CallFailure.isStaleToken(failure.text())
+                        && !pending.isEmpty()) {
                     pending.element().lease.rejections++;
                 }
                 leave(this);

@@ -172,6 +172,10 @@ public enum Feature {
     /// An invalid token is ignored while authentication is disabled.
     TOKEN_IGNORED_WITHOUT_AUTH(since("3.4.0")),
 
+    /// Each lease renewal needs a valid token. etcd checks it since 3.4.42, 3.5.28 and 3.6.9, but clients of earlier
+    /// patches, such as jetcd, get no new token to renew, and would lose their leases in a move.
+    RENEWAL_NEEDS_VALID_TOKEN(since("3.7.0")),
+
     /// Alarm responses have a header.
     ALARM_HEADER(since("3.5.0")),
 

@@ -12,7 +12,7 @@ public sealed interface Caller {
     record Anonymous() implements Caller {}
 
     /// A client whose token this member does not recognize: it has expired, predates a restart, or was never valid.
-    /// It may only renew leases.
+    /// It may only renew leases, below release 3.7.
     record Unknown() implements Caller {}
 
     /// A user identified by a certificate or by a token that stays valid while it is stored. The current

@@ -15,7 +15,8 @@ public enum AuthPolicy {
     OPEN_IN_3_3,
     /// A token is resolved only while authentication is enabled.
     WHEN_ENABLED,
-    /// Like [#WHEN_ENABLED], but a call with an invalid token proceeds as [dev.cetera.node.Caller.Unknown].
+    /// Like [#WHEN_ENABLED], but a call with an invalid token proceeds as [dev.cetera.node.Caller.Unknown]. From
+    /// release 3.7, [#PER_MESSAGE].
     LENIENT,
     /// The service itself authenticates each request on the stream.
     PER_MESSAGE,
@@ -27,6 +28,7 @@ public enum AuthPolicy {
         return switch (this) {
             case RAW_IN_3_3 -> Feature.CODED_AUTH_ERRORS.in(release) ? ALWAYS : RAW;
             case OPEN_IN_3_3 -> Feature.STATUS_NEEDS_USER.in(release) ? WHEN_ENABLED : NEVER;
+            case LENIENT -> Feature.RENEWAL_NEEDS_VALID_TOKEN.in(release) ? PER_MESSAGE : this;
             default -> this;
         };
     }

@@ -124,6 +124,8 @@ public final class FakeNode implements Node, AutoCloseable {
     public volatile boolean unresponsive;
     /// If not null, collects the renewals for the test to complete.
     public volatile @Nullable List<Callback<LeaseKeepAliveResponse>> heldRenewals;
+    /// If not null, authentication is enabled, and this collects the checks of tokens for the test to complete.
+    public volatile @Nullable List<Callback<Caller>> heldTokenChecks;
 
     /// Returns the streamed key-values of a range, or null to read the map.
     public volatile Function<RangeRequest, @Nullable StreamedRange> rangeSource = _ -> streamedRange;
@@ -164,7 +166,7 @@ public final class FakeNode implements Node, AutoCloseable {
 
     @Override
     public boolean isAuthEnabled() {
-        return false;
+        return heldTokenChecks != null;
     }
 
     @Override
@@ -174,7 +176,12 @@ public final class FakeNode implements Node, AutoCloseable {
 
     @Override
     public void resolveToken(String token, Callback<Caller> callback) {
-        respond(callback, new Caller.User(token));
+        var held = heldTokenChecks;
+        if (held != null) {
+            held.add(callback);
+        } else {
+            respond(callback, new Caller.User(token));
+        }
     }
 
     @Override

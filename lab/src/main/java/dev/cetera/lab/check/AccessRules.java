@@ -42,7 +42,6 @@ import java.util.function.Predicate;
 /// - A user who holds a permission throughout a call is not denied for lacking it.
 /// - A user gets a token only with its current password. A user without a password gets none.
 /// - Root-only requests do not succeed for other users.
-/// - A lease renewal needs no valid token, because clients do not reauthenticate just to renew.
 ///
 /// Serializable reads are authorized against the member's local state, which may be stale.
 ///
@@ -242,8 +241,7 @@ public final class AccessRules {
             return;
         }
         if (operation.request() instanceof LeaseKeepAliveRequest) {
-            checkRenewal(operation);
-            return;
+            return; // its permissions depend on the lease's keys, and its need for a token on the release
         }
         boolean isRoot = operation.user().equals(Operation.ROOT);
         if (!isRoot && isRootOnly(operation.request())) {
@@ -282,14 +280,6 @@ public final class AccessRules {
                 && !changes(new Fact.NoPassword(login.getName())).mayHold(intervalOf(operation))) {
             throw new Violation(
                     NAME, Transcript.formatOperation(operation) + ": the correct password was rejected", history);
-        }
-    }
-
-    private void checkRenewal(Operation operation) {
-        if (operation.outcome() instanceof Outcome.Rejected(var _, var text)
-                && text.equals(Refusal.INVALID_TOKEN.text())) {
-            throw new Violation(
-                    NAME, Transcript.formatOperation(operation) + ": a renewal needs no valid token", history);
         }
     }
 

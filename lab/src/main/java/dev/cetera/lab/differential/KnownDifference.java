@@ -167,6 +167,7 @@ enum KnownDifference {
     KEEP_ALIVE_WITH_UNKNOWN_TOKEN(
             "LeaseKeepAlive",
             new Tolerated((s, mixed, go) -> s.isSentToCetera()
+                    && s.isReceiverBefore(V3_7)
                     && s.is("LeaseKeepAlive")
                     && (mixed.succeeded() || (s.hasJwt() && mixed.failedWith("permission denied")))
                     && go.failedWith(Client.STALE_TOKEN))),

@@ -236,13 +236,12 @@ class AccessRulesTest {
     }
 
     @Test
-    void rejectingAKeepAliveForAnInvalidTokenIsAViolation() {
+    void aKeepAliveMayBeDeniedOrRejectedForItsToken() {
         var renewal = LeaseKeepAliveRequest.newBuilder().setID(7).build();
         call("u", renewal, SUCCEEDED);
         call("u", renewal, DENIED); // the lease may have other users' keys
-        assertValid();
         call("u", renewal, new Outcome.Rejected(Refusal.INVALID_TOKEN.code(), Refusal.INVALID_TOKEN.text()));
-        assertViolation();
+        assertValid();
     }
 
     // Timing

@@ -82,17 +82,16 @@ record LeaseRequests(
                 callback);
     }
 
-    /// Renews a lease, even for a caller with an invalid token. etcd 3.3 checks no token here, and its clients do
-    /// not refresh theirs for keep-alives, so rejecting an expired token would cost them their leases.
+    /// Renews a lease, even for an unknown caller, which the service admits only below release 3.7. As in etcd,
+    /// root's auth revision is not checked.
     void renew(Authorizer authorizer, long leaseId, Callback<LeaseKeepAliveResponse> callback) {
         if (authorizer.caller() instanceof Caller.Unknown) {
             renew(leaseId, callback);
         } else {
-            var currentAuthorizer =
-                    new Authorizer(authorizer.machine(), authorizer.caller().atCurrentRevision());
             requests.authorize(
-                    currentAuthorizer,
-                    authorization -> authorization.checkLeaseRenew(leaseId),
+                    authorizer,
+                    authorization ->
+                            authorization.requireRoot() == null ? null : authorization.checkLeaseRenew(leaseId),
                     callback,
                     _ -> renew(leaseId, callback));
         }

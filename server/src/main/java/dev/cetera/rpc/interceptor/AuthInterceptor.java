@@ -10,6 +10,7 @@ import dev.cetera.node.Caller;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.AuthPolicy;
 import dev.cetera.rpc.ChunkedResponseSink;
+import dev.cetera.rpc.MetadataKeys;
 import dev.cetera.rpc.MethodTraits;
 import dev.cetera.rpc.Redirection;
 import io.grpc.Metadata;
@@ -68,6 +69,19 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
 
     @Override
     public ServerCall.Listener<Q> startCall(ServerCall<Q, A> call, Metadata headers) {
+        if (authPolicy != AuthPolicy.LENIENT) {
+            return authenticate(call, headers);
+        }
+        // The stream can outlast a change of the release, or the start of authentication.
+        var callCredential = CallCredential.of(
+                call, headers, headers.containsKey(MetadataKeys.GATEWAY) ? CertificateAuth.IGNORE : certificateAuth);
+        var withCredential = CallerContext.withCredential(call, callCredential);
+        return authPolicy.atRelease(node.release()) == AuthPolicy.PER_MESSAGE
+                ? next.startCall(withCredential, headers)
+                : authenticate(withCredential, headers);
+    }
+
+    private ServerCall.Listener<Q> authenticate(ServerCall<Q, A> call, Metadata headers) {
         var policy = authPolicy.atRelease(node.release());
         if (policy == AuthPolicy.NEVER || (policy.appliesOnlyWhenEnabled() && !node.isAuthEnabled())) {
             return next.startCall(call, headers);

@@ -15,6 +15,7 @@ import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.call.ResponseHeaders;
 import dev.cetera.rpc.interceptor.CallCredential;
 import dev.cetera.rpc.interceptor.CallerContext;
+import dev.cetera.version.Feature;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -29,7 +30,10 @@ import org.jspecify.annotations.Nullable;
 /// renewals run concurrently; otherwise later leases could expire while the first is pending. Clients also repeat
 /// requests that get no prompt response, so a request waits for the previous one for the same lease. If the client
 /// requires a leader, the stream ends after a long time without one, so that another member can renew the lease in
-/// time. Thread-safe.
+/// time.
+///
+/// From release 3.7 the caller is identified for each renewal, as in etcd, so a stream ends once its token has
+/// expired. Below that, the caller is the one who opened the stream. Thread-safe.
 final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepAliveResponse> {
     /// The maximum number of requests accepted ahead of unsent responses. grpc-java holds 4 KiB per unread
     /// response, so the total equals the buffer limit of a watch client.
@@ -52,9 +56,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
             ServerCall<InputStream, LeaseKeepAliveResponse> call, Metadata metadata) {
         call.setOnReadyThreshold(1); // ready only when all responses have been written
         call.request(MAX_IN_FLIGHT);
-        var caller = CallerContext.of(call);
-        var simpleToken = caller instanceof Caller.User ? CallCredential.tokenOf(metadata) : null;
-        var stream = new Stream(call, node.asCaller(caller), simpleToken);
+        var stream = new Stream(call);
         if (Redirection.requiresLeader(metadata)) {
             node.addNoLeaderListener(stream.noLeaderListener);
         }
@@ -71,9 +73,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
     /// thread.
     private final class Stream extends ServerCall.Listener<InputStream> {
         private final ServerCall<InputStream, LeaseKeepAliveResponse> call;
-        /// The node, bound to the caller's identity.
-        private final Node callerNode;
-        private final @Nullable String simpleToken;
+        private final CallCredential credential;
         private final Runnable noLeaderListener = this::endWithoutLeader;
         private final Runnable availabilityListener = this::redirectIfUnavailable;
 
@@ -88,6 +88,9 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         @GuardedBy("this")
         private int sentCount;
 
+        /// The caller of the last renewal, or at the start of the stream.
+        private volatile Caller lastCaller;
+
         @GuardedBy("this")
         private boolean halfClosed;
 
@@ -97,16 +100,15 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         @GuardedBy("this")
         private boolean closed;
 
-        Stream(ServerCall<InputStream, LeaseKeepAliveResponse> call, Node callerNode, @Nullable String simpleToken) {
-            this.simpleToken = simpleToken;
+        Stream(ServerCall<InputStream, LeaseKeepAliveResponse> call) {
             this.call = call;
-            this.callerNode = callerNode;
+            this.credential = CallerContext.credential(call);
+            this.lastCaller = CallerContext.of(call);
         }
 
         /// One renewal request and its result. Guarded by the lock of its stream.
-        private final class Renewal implements Callback<LeaseKeepAliveResponse> {
+        private final class Renewal {
             final long lease;
-            private final ClientRequest request;
 
             @Nullable
             LeaseKeepAliveResponse response;
@@ -114,26 +116,36 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
             @Nullable
             Refusal refusal;
 
+            boolean isChecked;
+
+            /// Whether the token could not be checked at once, and has not been found valid since.
+            boolean awaitsToken;
+
             Renewal(long lease) {
                 this.lease = lease;
-                var message = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
-                this.request = new ClientRequest(interceptor, call, new Metadata(), CallerContext.of(call), message);
             }
 
             boolean isComplete() {
                 return response != null || refusal != null;
             }
 
-            @Override
-            public void onSuccess(LeaseKeepAliveResponse value) {
-                request.complete(Status.OK, value);
-                completeRenewal(this, value, null);
-            }
+            /// Returns the callback that reports the result as a request of `caller`.
+            Callback<LeaseKeepAliveResponse> callback(Caller caller) {
+                var message = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
+                var request = new ClientRequest(interceptor, call, new Metadata(), caller, message);
+                return new Callback<>() {
+                    @Override
+                    public void onSuccess(LeaseKeepAliveResponse value) {
+                        request.complete(Status.OK, value);
+                        completeRenewal(Renewal.this, value, null);
+                    }
 
-            @Override
-            public void onError(Refusal error) {
-                request.complete(error.status(), null);
-                completeRenewal(this, null, error);
+                    @Override
+                    public void onError(Refusal error) {
+                        request.complete(error.status(), null);
+                        completeRenewal(Renewal.this, null, error);
+                    }
+                };
             }
         }
 
@@ -157,10 +169,64 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
                     return;
                 }
             }
-            if (simpleToken != null) {
-                node.resolveToken(simpleToken, Callback.noop()); // as in etcd 3.7, this keeps it from expiring
+            submit(renewal);
+        }
+
+        private void submit(Renewal renewal) {
+            var token = credential.token();
+            var name = credential.name();
+            if (!Feature.RENEWAL_NEEDS_VALID_TOKEN.in(node.release())) {
+                var caller = lastCaller;
+                if (token != null && caller instanceof Caller.User) {
+                    node.resolveToken(token, Callback.noop()); // as in etcd 3.7, this keeps it from expiring
+                }
+                renew(renewal, caller.atCurrentRevision());
+            } else if (!node.isAuthEnabled()) {
+                renew(renewal, new Caller.Anonymous());
+            } else if (token == null) {
+                renew(renewal, name == null ? new Caller.Anonymous() : new Caller.User(name));
+            } else {
+                renewWithToken(renewal, token);
             }
-            callerNode.leaseRenew(renewal.lease, renewal);
+        }
+
+        private void renewWithToken(Renewal renewal, String token) {
+            node.resolveToken(token, new Callback<>() {
+                @Override
+                public void onSuccess(Caller caller) {
+                    if (onChecked(renewal)) { // a lease is not renewed for a client that has left during the wait
+                        renew(renewal, caller);
+                    }
+                }
+
+                @Override
+                public void onError(Refusal error) {
+                    if (error == Refusal.TIMED_OUT && isOpen()) {
+                        renewWithToken(renewal, token); // as in etcd, it waits until this member can check the token
+                    } else {
+                        renewal.callback(new Caller.Unknown()).onError(error);
+                    }
+                }
+            });
+            synchronized (this) {
+                renewal.awaitsToken = !renewal.isChecked;
+            }
+        }
+
+        /// Records that a renewal's token is valid, and returns whether the stream is still open.
+        private synchronized boolean onChecked(Renewal renewal) {
+            renewal.isChecked = true;
+            renewal.awaitsToken = false;
+            return !closed;
+        }
+
+        private void renew(Renewal renewal, Caller caller) {
+            lastCaller = caller;
+            node.asCaller(caller).leaseRenew(renewal.lease, renewal.callback(caller));
+        }
+
+        private synchronized boolean isOpen() {
+            return !closed;
         }
 
         /// Returns the first incomplete request for a lease, or null.
@@ -188,7 +254,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
                 sendInOrder();
             }
             if (next != null) {
-                callerNode.leaseRenew(next.lease, next);
+                submit(next);
             }
             requestMore();
         }
@@ -242,10 +308,13 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
             call.request(count);
         }
 
-        /// A stalled disk does not stop renewals, which the leader serves from memory.
+        /// A stalled disk does not stop renewals, which the leader serves from memory, unless it keeps this member
+        /// from applying the login of their token.
         private synchronized void redirectIfUnavailable() {
             var availability = node.availability();
-            if (!closed && availability.state() == Availability.State.NO_QUORUM) {
+            if (!closed
+                    && (availability.state() == Availability.State.NO_QUORUM
+                            || pendingRenewals.stream().anyMatch(renewal -> renewal.awaitsToken))) {
                 availability.countRefusal();
                 close(Redirection.STATUS);
             }

@@ -17,9 +17,8 @@ import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
 class LeaseRequestsTest {
-    /// Clients get no new token only to renew.
     @Test
-    void keepAliveAcceptsTokenWithOldAuthRevision() throws Exception {
+    void keepAliveAcceptsRootsTokenWithOldAuthRevision() throws Exception {
         try (var fixture = new AuthFixture()) {
             var member = fixture.member;
             member.propose(SteppedEngine.grant(7, 1_000));
