@@ -157,7 +157,7 @@ public final class Listeners {
         if (memberCertificates != null) {
             return memberCertificates.client(Port.PEER, policy, TlsSettings.peerNames(config));
         }
-        return ClientTls.open(
+        return ClientTls.openForPeers(
                 TlsSettings.outgoingTls(config, TlsSide.PEER, peerTlsConfig),
                 policy,
                 TlsSettings.peerNames(config),

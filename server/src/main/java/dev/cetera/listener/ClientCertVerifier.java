@@ -1,8 +1,12 @@
 package dev.cetera.listener;
 
+import dev.cetera.http.GracefulCloseHandler;
+import dev.cetera.http2.GoAwayGate;
 import dev.cetera.net.ConnectionLimit;
+import dev.cetera.net.RevocableChannel;
 import dev.cetera.net.TlsState;
 import dev.cetera.tls.ServerTls;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandler;
@@ -76,13 +80,24 @@ final class ClientCertVerifier extends ChannelInboundHandlerAdapter {
         TlsState.setSession(ctx.channel(), session);
         ConnectionLimit.markCertificates(ctx.channel(), ServerTls.peerCertificates(session));
         var onClose = tls.onAdmitted(session);
-        var _ = ctx.channel().closeFuture().addListener(_ -> onClose.run());
+        var endMonitoring =
+                tls.monitor(session, () -> new RevocableChannel(ctx.channel(), _ -> requestReconnect(ctx.channel())));
+        var _ = ctx.channel().closeFuture().addListener(_ -> {
+            endMonitoring.run();
+            onClose.run();
+        });
         ctx.pipeline().addAfter(ctx.name(), null, handlerFactory.handler(session));
         for (var message = pendingMessages.poll(); message != null; message = pendingMessages.poll()) {
             ctx.fireChannelRead(message);
         }
         ctx.fireChannelReadComplete();
         ctx.pipeline().remove(this);
+    }
+
+    /// Asks the client to connect again as its protocol allows. A long-lived stream ends only with the connection.
+    private static void requestReconnect(Channel channel) {
+        GoAwayGate.request(channel, () -> true);
+        GracefulCloseHandler.closeAfterNextResponse(channel);
     }
 
     private void reject(ChannelHandlerContext ctx, Throwable cause, SSLSession session) {

@@ -15,6 +15,7 @@ import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Remembers how far the rotations of the cluster CAs have got, so that a stale file cannot bring back a dropped CA.
@@ -81,6 +82,13 @@ final class CaHistory {
             return;
         }
         LOG.info(change);
+    }
+
+    /// Returns the IDs of the CAs that are known to be dropped.
+    synchronized Set<String> droppedIds() {
+        return facts.stream()
+                .filter(fact -> !fact.isEmpty() && !fact.contains(" "))
+                .collect(Collectors.toUnmodifiableSet());
     }
 
     private void establish(String id) {

@@ -12,6 +12,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /// TLS for a member's outgoing connections. Each connection uses the contents of the files at the time it is opened.
@@ -21,6 +22,9 @@ public final class ClientTls {
     private final TlsPolicy policy;
     private final AllowedNames allowedNames;
     private final String serverName;
+
+    /// Null if no server can be revoked.
+    private final @Nullable RevocationMonitor monitor;
 
     /// Loaded on first use if no files are configured, because loading the system's CAs is slow.
     @GuardedBy("this")
@@ -32,7 +36,13 @@ public final class ClientTls {
             CaTrustManager trust,
             @Nullable CertifiedKey certifiedKey) {}
 
-    private ClientTls(Config.Tls tlsConfig, TlsPolicy policy, AllowedNames allowedNames, String serverName) {
+    private ClientTls(
+            Config.Tls tlsConfig,
+            TlsPolicy policy,
+            AllowedNames allowedNames,
+            String serverName,
+            @Nullable RevocationMonitor monitor) {
+        this.monitor = monitor;
         this.tlsConfig = tlsConfig;
         this.policy = policy;
         this.allowedNames = allowedNames;
@@ -40,8 +50,13 @@ public final class ClientTls {
     }
 
     /// Creates an instance whose certificates do not come from files.
-    ClientTls(Supplier<Material> material) {
-        this(Config.Tls.NONE, TlsPolicy.DEFAULT, AllowedNames.ANY, "");
+    ClientTls(Supplier<Material> material, RevocationMonitor monitor) {
+        this(Config.Tls.NONE, TlsPolicy.DEFAULT, AllowedNames.ANY, "", monitor);
+        this.material = material;
+    }
+
+    private ClientTls(ClientTls settings, Supplier<Material> material, RevocationMonitor monitor) {
+        this(settings.tlsConfig, settings.policy, settings.allowedNames, settings.serverName, monitor);
         this.material = material;
     }
 
@@ -54,7 +69,7 @@ public final class ClientTls {
     /// @param serverName the host name to verify instead of the URL's host, or empty to use that host
     public static ClientTls open(Config.Tls tlsConfig, TlsPolicy policy, AllowedNames allowedNames, String serverName)
             throws TlsException {
-        var tls = new ClientTls(tlsConfig, policy, allowedNames, serverName);
+        var tls = new ClientTls(tlsConfig, policy, allowedNames, serverName, null);
         if (!SslContexts.files(tlsConfig).isEmpty()) {
             var _ = tls.currentMaterial();
         }
@@ -63,10 +78,31 @@ public final class ClientTls {
 
     /// Returns an instance that presents no certificate and trusts the system's CAs.
     public static ClientTls withoutFiles() {
-        return new ClientTls(Config.Tls.NONE, TlsPolicy.DEFAULT, AllowedNames.ANY, "");
+        return new ClientTls(Config.Tls.NONE, TlsPolicy.DEFAULT, AllowedNames.ANY, "", null);
     }
 
-    private synchronized Material currentMaterial() throws TlsException {
+    /// Like [#open], and also applies the CRL to the servers. A peer's CRL must hold in both directions, because
+    /// raft messages travel both ways on the connections that either side dials.
+    public static ClientTls openForPeers(
+            Config.Tls tlsConfig, TlsPolicy policy, AllowedNames allowedNames, String serverName) throws TlsException {
+        var tls = open(tlsConfig, policy, allowedNames, serverName);
+        if (tlsConfig.revoked().isEmpty()) {
+            return tls;
+        }
+        var list = RevocationList.openForDialing(tlsConfig.revoked());
+        var material = tls.materialSupplier();
+        var monitor = new RevocationMonitor(() -> {
+            var own = material.get().certifiedKey();
+            return list.ofServers(own == null ? null : own.chain().getFirst());
+        });
+        return new ClientTls(tls, material, monitor);
+    }
+
+    private Material currentMaterial() throws TlsException {
+        return materialSupplier().get();
+    }
+
+    private synchronized Supplier<Material> materialSupplier() throws TlsException {
         var supplier = material;
         if (supplier == null) {
             var isFirst = new AtomicBoolean(true);
@@ -75,7 +111,7 @@ public final class ClientTls {
                             () -> read(tlsConfig, policy, allowedNames, isFirst.getAndSet(false)))::now;
             material = supplier;
         }
-        return supplier.get();
+        return supplier;
     }
 
     private static Material read(Config.Tls tlsConfig, TlsPolicy policy, AllowedNames allowedNames, boolean isFirst)
@@ -131,6 +167,23 @@ public final class ClientTls {
         var handler = currentMaterial().http().newHandler(allocator, name, port, handshakeExecutor);
         handler.setHandshakeTimeoutMillis(timeoutMillis);
         return handler;
+    }
+
+    /// Checks the server of a completed handshake, also of a resumed one, and ends the connection once that is
+    /// revoked.
+    ///
+    /// @param connection called only if the connection can be revoked
+    /// @return the action to run when the connection closes
+    /// @throws TlsException if the server is revoked already
+    public Runnable monitor(SSLSession session, Supplier<RevocationMonitor.Connection> connection) throws TlsException {
+        if (monitor == null) {
+            return () -> {};
+        }
+        var reason = monitor.reason(ServerTls.peerCertificates(session));
+        if (reason != null) {
+            throw new TlsException(reason);
+        }
+        return monitor.addDialed(session, connection.get());
     }
 
     /// Returns the context for gRPC channels.

@@ -10,6 +10,7 @@ import dev.cetera.x509.ReloadingFiles;
 import io.netty.handler.ssl.ClientAuth;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -17,12 +18,16 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// Issues a member's own certificates from its cluster CA file. They exist only in memory.
 ///
 /// No thread renews them. Each new connection checks the file and the certificate's age, and gets a new certificate if
-/// the file has changed or half of the lifetime has passed. Open connections are not affected. Thread-safe.
+/// the file has changed or half of the lifetime has passed. Open connections continue until their CA is dropped.
+/// Thread-safe.
 public final class MemberCertificates {
     private static final Log LOG = Log.of("pkg/transport");
 
@@ -33,6 +38,11 @@ public final class MemberCertificates {
     private final InstantSource clock;
     private final CaHistory history;
     private final ReloadingFiles<ClusterCa> caFile;
+
+    /// The CAs of every version of the file that was in use.
+    private final Set<X509Certificate> knownCas = new CopyOnWriteArraySet<>();
+
+    private final RevocationMonitor monitor = new RevocationMonitor(this::revocations);
 
     @GuardedBy("this")
     private final Map<Port, IssuedCertificate> issuedByPort = new EnumMap<>(Port.class);
@@ -59,6 +69,7 @@ public final class MemberCertificates {
         caFile = PemFiles.reloading(List.of(file.toString()), () -> {
             var ca = load(file, clock.instant());
             history.advance(file, ca);
+            Stream.of(Port.values()).map(ca::trusted).forEach(knownCas::addAll);
             return ca;
         });
         try {
@@ -81,6 +92,11 @@ public final class MemberCertificates {
         return caFile.now();
     }
 
+    Revocations revocations() {
+        var activeId = ca().activeId();
+        return new DroppedCas(activeId, history.droppedIds(), Set.copyOf(knownCas));
+    }
+
     /// Stores what was loaded before the member's directory existed.
     public void storeHistory() {
         history.store();
@@ -99,13 +115,16 @@ public final class MemberCertificates {
                         allowedNames,
                         (certifiedKey, trust) -> new ServerSessions(
                                 certifiedKey, trust, RevocationList.NONE, ClientAuth.REQUIRE, policy, clock)),
-                new ServerTls.Rules(allowedNames, Config.PeerAddress.ANY));
+                new ServerTls.Rules(allowedNames, Config.PeerAddress.ANY),
+                monitor);
     }
 
     /// Returns the TLS for dialing that port of other members.
     public ClientTls client(Port port, TlsPolicy policy, AllowedNames allowedNames) throws TlsException {
-        return new ClientTls(new RenewingContext<>(
-                port, allowedNames, (certifiedKey, trust) -> ClientTls.material(certifiedKey, trust, policy)));
+        return new ClientTls(
+                new RenewingContext<>(
+                        port, allowedNames, (certifiedKey, trust) -> ClientTls.material(certifiedKey, trust, policy)),
+                monitor);
     }
 
     /// Signs data with the certificate for client ports.

@@ -39,7 +39,7 @@ public final class RejectedCertificate {
                 : ServerTls.peerCertificates(session).stream().findFirst().map(RejectedCertificate::describe);
     }
 
-    private static String describe(X509Certificate certificate) {
+    static String describe(X509Certificate certificate) {
         return "subject " + quote(certificate.getSubjectX500Principal().getName()) + ", issuer "
                 + quote(certificate.getIssuerX500Principal().getName()) + ", valid until "
                 + certificate.getNotAfter().toInstant();

@@ -20,15 +20,19 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
 
 /// TLS for the connections that a listener accepts. Each connection uses the contents of the files at the time it is
-/// accepted. Thread-safe.
+/// accepted, and ends when its certificate is [revoked][RevocationMonitor]. Thread-safe.
 public final class ServerTls {
     private final Rules rules;
     private final Function<X509Certificate, Runnable> observer;
 
     /// The contexts and sessions for the next connection.
     private final Supplier<ServerSessions> sessions;
+
+    /// Null if nothing can be revoked.
+    private final @Nullable RevocationMonitor monitor;
 
     /// The requirements for a client certificate in addition to a trusted chain. Immutable.
     ///
@@ -44,11 +48,16 @@ public final class ServerTls {
         HTTP_1_AND_2
     }
 
-    ServerTls(Supplier<ServerSessions> sessions, Rules rules) {
-        this(sessions, rules, _ -> () -> {});
+    ServerTls(Supplier<ServerSessions> sessions, Rules rules, @Nullable RevocationMonitor monitor) {
+        this(sessions, rules, monitor, _ -> () -> {});
     }
 
-    private ServerTls(Supplier<ServerSessions> sessions, Rules rules, Function<X509Certificate, Runnable> observer) {
+    private ServerTls(
+            Supplier<ServerSessions> sessions,
+            Rules rules,
+            @Nullable RevocationMonitor monitor,
+            Function<X509Certificate, Runnable> observer) {
+        this.monitor = monitor;
         this.observer = observer;
         this.sessions = sessions;
         this.rules = rules;
@@ -70,23 +79,33 @@ public final class ServerTls {
             var trust = CaTrustManager.of(SslContexts.caFiles(tlsConfig), rules.names(), isFirst.getAndSet(false));
             return new ServerSessions(certifiedKey, trust, revocations, auth, policy, clock);
         });
-        return new ServerTls(files::now, rules);
+        var monitor = tlsConfig.revoked().isEmpty() ? null : new RevocationMonitor(revocations::ofClients);
+        return new ServerTls(files::now, rules, monitor);
     }
 
     /// Returns a variant that uses `override`'s certificate requirements for new connections while `condition` holds.
     public ServerTls withOverride(BooleanSupplier condition, ServerTls override) {
-        return new ServerTls(() -> (condition.getAsBoolean() ? override.sessions : sessions).get(), rules, observer);
+        return new ServerTls(
+                () -> (condition.getAsBoolean() ? override.sessions : sessions).get(), rules, monitor, observer);
     }
 
     /// Returns a variant that passes each admitted certificate to `newObserver`; see [#onAdmitted].
     public ServerTls withObserver(Function<X509Certificate, Runnable> newObserver) {
-        return new ServerTls(sessions, rules, newObserver);
+        return new ServerTls(sessions, rules, monitor, newObserver);
     }
 
     /// Reports an admitted connection, and returns the action to run when it closes.
     public Runnable onAdmitted(SSLSession session) {
         var chain = peerCertificates(session);
         return chain.isEmpty() ? () -> {} : observer.apply(chain.getFirst());
+    }
+
+    /// Ends an admitted connection once its certificate is revoked, and returns the action to run when it closes.
+    ///
+    /// @param connection called only if the connection can be revoked
+    public Runnable monitor(SSLSession session, Supplier<RevocationMonitor.Connection> connection) {
+        var chain = monitor == null ? List.<X509Certificate>of() : peerCertificates(session);
+        return monitor == null || chain.isEmpty() ? () -> {} : monitor.add(chain, null, connection.get());
     }
 
     /// Checks that a certificate and a key can be read and match each other.

@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
+import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.CRLReason;
@@ -92,8 +93,17 @@ public final class TestCa {
     }
 
     public TestCa(Path directory, String commonName) {
+        this(directory, new X500Name("CN=" + commonName));
+    }
+
+    /// Returns a CA with the name of another one, and a key of its own.
+    static TestCa named(Path directory, X500Principal name) {
+        return new TestCa(directory, X500Name.getInstance(name.getEncoded()));
+    }
+
+    private TestCa(Path directory, X500Name name) {
         this.directory = directory;
-        name = new X500Name("CN=" + commonName);
+        this.name = name;
         certificate = selfSign(DAY.multipliedBy(30));
     }
 

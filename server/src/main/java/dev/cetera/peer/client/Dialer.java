@@ -3,6 +3,7 @@ package dev.cetera.peer.client;
 import dev.cetera.endpoint.Hosts;
 import dev.cetera.endpoint.Ipv6Zones;
 import dev.cetera.net.EventLoops;
+import dev.cetera.net.RevocableChannel;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.tls.HandshakeErrors;
@@ -35,7 +36,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Opens connections to peers, including the TLS handshake. Name lookups block, so they run on an executor.
-/// Thread-safe.
+///
+/// A connection is closed once its server is revoked. Before that it gets a [dev.cetera.tls.RevocationMonitor.Cause]
+/// as a user event, at which the owner of a long-lived connection should move to a new one. Thread-safe.
 public final class Dialer {
     private static final long HANDSHAKE_MILLIS = 10_000;
 
@@ -174,7 +177,7 @@ public final class Dialer {
                 HANDSHAKE_MILLIS);
     }
 
-    private static void completeAfterHandshake(
+    private void completeAfterHandshake(
             Channel channel, SocketAddress address, Consumer<Channel> setup, Promise<Channel> promise) {
         var handler = channel.pipeline().get(SslHandler.class);
         if (handler == null) {
@@ -182,15 +185,29 @@ public final class Dialer {
             return;
         }
         handler.handshakeFuture().addListener(future -> {
-            if (future.isSuccess()) {
+            var failure = future.isSuccess() ? monitor(channel, handler) : future.cause();
+            if (failure == null) {
                 channel.pipeline().remove(HandshakeErrorSink.class);
                 setup.accept(channel);
                 completeDial(channel, promise);
             } else {
-                promise.tryFailure(new PeerException(HandshakeErrors.of(future.cause()), future.cause()));
+                promise.tryFailure(new PeerException(HandshakeErrors.of(failure), failure));
                 var _ = channel.close();
             }
         });
+    }
+
+    /// Ends a connection once its server is revoked. Returns the error if it is revoked already, and otherwise null.
+    private @Nullable Throwable monitor(Channel channel, SslHandler handler) {
+        try {
+            var onClose = tls.monitor(
+                    handler.engine().getSession(),
+                    () -> new RevocableChannel(channel, channel.pipeline()::fireUserEventTriggered));
+            var _ = channel.closeFuture().addListener(_ -> onClose.run());
+            return null;
+        } catch (TlsException e) {
+            return e;
+        }
     }
 
     /// The dial reports a failed handshake. Netty would also log it with a stack trace at every attempt.

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// count and by bytes, are encoded on the connection's event loop while the channel is writable, and are flushed when
 /// the queue is empty.
 ///
-/// [#offer] and [#wake] are thread-safe; the rest is confined to the connection's event loop.
+/// [#offer], [#poll] and [#wake] are thread-safe; the rest is confined to the connection's event loop.
 final class OutgoingStream {
     static final int QUEUE_CAPACITY = 4096;
 
@@ -97,6 +97,17 @@ final class OutgoingStream {
         return true;
     }
 
+    /// Removes and returns the oldest queued message, or null if there is none.
+    @Nullable
+    Message poll() {
+        var message = queue.poll();
+        if (message != null) {
+            queuedCount.decrementAndGet();
+            queuedBytes.addAndGet(-weight(message));
+        }
+        return message;
+    }
+
     static long weight(Message message) {
         long weight = MESSAGE_WEIGHT;
         switch (message) {
@@ -142,9 +153,7 @@ final class OutgoingStream {
         int appends = 0;
         long appendBytes = 0;
         long startNanos = System.nanoTime();
-        for (var message = queue.poll(); message != null; message = channel.isWritable() ? queue.poll() : null) {
-            queuedCount.decrementAndGet();
-            queuedBytes.addAndGet(-weight(message));
+        for (var message = poll(); message != null; message = channel.isWritable() ? poll() : null) {
             int size = frameWriter.size(message);
             if (size > batch.writableBytes()) {
                 write(batch);

@@ -7,6 +7,7 @@ import dev.cetera.peer.codec.FrameReader;
 import dev.cetera.raft.Message;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.MessageCodec.Decoded;
+import dev.cetera.tls.RevocationMonitor;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import io.netty.buffer.ByteBuf;
@@ -26,8 +27,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Reads one stream from a peer: requests it, delivers its messages, and reconnects when it ends. Confined to its event
-/// loop, except [#isEstablished] and [#carriesReports].
+/// Reads one stream from a peer: requests it, delivers its messages, and reconnects when it ends.
+///
+/// A stream with an outdated certificate is replaced while it still works, and then read until the peer closes it. No
+/// message is lost that way; a lost proposal would fail its request.
+///
+/// Confined to its event loop, except [#isEstablished] and [#carriesReports].
 final class StreamReader {
     private static final int MAX_ERROR_BODY = 4096;
 
@@ -50,6 +55,13 @@ final class StreamReader {
     private final Runnable onRedialRefused;
 
     private @Nullable Attempt currentAttempt;
+
+    /// The attempt that becomes the current one once the peer accepts it. Its failure has no other effect.
+    private @Nullable Attempt successor;
+
+    /// The attempt that was last replaced, which may still deliver messages.
+    private @Nullable Attempt predecessor;
+
     private boolean closed;
     private volatile boolean established;
     private volatile boolean carriesReports;
@@ -94,8 +106,36 @@ final class StreamReader {
         currentAttempt = attempt;
         if (url == null) {
             attempt.dialFailed("no usable peer URL");
-            return;
+        } else {
+            connect(attempt, url);
         }
+    }
+
+    /// etcd closes no connection for a revoked certificate, and drops the queue of a stream that is replaced. A peer
+    /// is taken for etcd if it lacks the failover extensions that this member has.
+    private boolean needsSuccessor(RevocationMonitor.Cause cause) {
+        return cause == RevocationMonitor.Cause.REVOKED
+                || status.supportsFailover
+                || carriesReports
+                || !peerContext.raftReceiver().supportsFailover();
+    }
+
+    private void dialSuccessor(PeerUrl url) {
+        var attempt = new Attempt(url, System.nanoTime(), true);
+        successor = attempt;
+        connect(attempt, url);
+    }
+
+    private void promoteSuccessor() {
+        if (predecessor != null) {
+            predecessor.stop();
+        }
+        predecessor = currentAttempt;
+        currentAttempt = successor;
+        successor = null;
+    }
+
+    private void connect(Attempt attempt, PeerUrl url) {
         peerContext.dialer().dial(loop, url, attempt::setUp).addListener(future -> {
             if (!future.isSuccess()) {
                 attempt.dialFailed(String.valueOf(future.cause().getMessage()));
@@ -116,8 +156,10 @@ final class StreamReader {
 
     void close() {
         closed = true;
-        if (currentAttempt != null) {
-            currentAttempt.stop();
+        for (var attempt : new @Nullable Attempt[] {currentAttempt, successor, predecessor}) {
+            if (attempt != null) {
+                attempt.stop();
+            }
         }
         peerContext.log().info("stopped streaming with peer " + idText() + " (" + type.logName + " reader)");
     }
@@ -211,6 +253,13 @@ final class StreamReader {
             }
             statusCode = response.status().code();
             clusterId = response.headers().get(RequestFactory.CLUSTER_ID, "");
+            if (equals(successor)) {
+                if (statusCode != 200) {
+                    stop();
+                    return;
+                }
+                promoteSuccessor();
+            }
             if (statusCode == 200) {
                 frameReader = type.reader(peerContext.raftReceiver().memberId(), peerId);
                 established = true;
@@ -376,11 +425,19 @@ final class StreamReader {
             }
         }
 
+        /// Stops the attempt, and returns whether the caller must report that and schedule the next one.
         private boolean finish() {
             if (finished) {
                 return false;
             }
             stop();
+            if (!equals(currentAttempt)) {
+                return false;
+            }
+            if (successor != null) {
+                promoteSuccessor(); // the peer closes this stream when it accepts that one
+                return false;
+            }
             if (frameReader == null && url != null) {
                 picker.unreachable(url);
             }
@@ -389,8 +446,12 @@ final class StreamReader {
 
         void stop() {
             finished = true;
-            established = false;
-            carriesReports = false;
+            if (equals(currentAttempt)) {
+                established = false;
+                carriesReports = false;
+            } else if (equals(successor)) {
+                successor = null;
+            }
             if (channel != null) {
                 var _ = channel.close();
             }
@@ -400,7 +461,16 @@ final class StreamReader {
         public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
             if (event instanceof IdleStateEvent) {
                 end("read", "i/o timeout");
+            } else if (event instanceof RevocationMonitor.Cause cause
+                    && canBeReplaced()
+                    && needsSuccessor(cause)
+                    && url != null) {
+                dialSuccessor(url);
             }
+        }
+
+        private boolean canBeReplaced() {
+            return !finished && frameReader != null && equals(currentAttempt) && successor == null;
         }
 
         @Override

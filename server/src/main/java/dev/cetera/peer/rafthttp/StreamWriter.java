@@ -35,7 +35,7 @@ final class StreamWriter {
     }
 
     /// Attaches a stream whose request was accepted; called on its connection's event loop. Closes the previous
-    /// stream, whose reader has abandoned it or is another process with the same member ID.
+    /// stream, whose reader is replacing it, has abandoned it, or is another process with the same member ID.
     void attach(OutgoingStream stream) {
         OutgoingStream previous;
         synchronized (this) {
@@ -50,6 +50,7 @@ final class StreamWriter {
         status.activate();
         if (previous != null) {
             reportLostMessages(previous);
+            moveQueued(previous);
             previous.close();
             peerContext
                     .log()
@@ -110,7 +111,7 @@ final class StreamWriter {
         reportLostMessages(stream);
     }
 
-    /// Reports the peer as unreachable if the stream still has queued messages, which are lost.
+    /// Reports the peer as unreachable if the stream still has queued messages, which are lost or overtaken.
     private void reportLostMessages(OutgoingStream stream) {
         if (stream.hasQueued()) {
             peerContext.raftReceiver().unreachable(peerId);
@@ -123,7 +124,21 @@ final class StreamWriter {
         if (stream == null || (message.isExtension() && !stream.supportsFailover)) {
             return OfferResult.DETACHED;
         }
-        return stream.offer(message) ? OfferResult.QUEUED : OfferResult.FULL;
+        if (!stream.offer(message)) {
+            return OfferResult.FULL;
+        }
+        if (attachedStream != stream) {
+            moveQueued(stream); // it was replaced in the meantime
+        }
+        return OfferResult.QUEUED;
+    }
+
+    /// Moves the messages of a replaced stream to the attached one, as far as that accepts them. Raft would send
+    /// most of them again, but not a forwarded proposal.
+    private void moveQueued(OutgoingStream replaced) {
+        for (var message = replaced.poll(); message != null; message = replaced.poll()) {
+            var _ = offer(message);
+        }
     }
 
     void wake() {

@@ -120,6 +120,7 @@ public final class CaCommands {
         }
         ClusterCaFile.replace(file, ca.dropRetiring());
         session.println("Dropped CA " + ca.retiringId() + " from " + file + ". Copy the file to each member.");
+        session.println("Each member then closes the connections of that CA's certificates within seconds.");
     }
 
     private static void requireNoClients(ClientCertificates clients, String caId) throws CommandException {

@@ -83,7 +83,7 @@ class ClusterCaMemberTest {
     }
 
     @Test
-    void aDroppedCaIsRefusedInResumedSessionsAndOpenConnectionsContinue() throws Exception {
+    void aDroppedCaIsRefusedInResumedSessionsAndLosesItsOpenConnections() throws Exception {
         start();
         var oldClient = issue(caFile, "old");
         var copy = Files.copy(caFile, path("copy.pem"));
@@ -115,7 +115,9 @@ class ClusterCaMemberTest {
 
             assertRefused(resumingContext, clientPort);
             assertRefused(context("new/ca.crt", "old/old"), clientPort);
-            assertThat(get(openSocket, "/health")).contains("health");
+            openSocket.setSoTimeout(20_000);
+            assertThat(new String(openSocket.getInputStream().readAllBytes(), UTF_8))
+                    .contains("etcdserver");
         }
         assertThat(newClient.runOk("cluster status -w json")).contains("\"trusts\":[\"" + ca.activeId() + "\"]");
         assertThat(newClient.doctor("").faults()).isEmpty();

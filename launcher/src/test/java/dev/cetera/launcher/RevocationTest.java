@@ -1,0 +1,182 @@
+package dev.cetera.launcher;
+
+import static dev.cetera.testkit.Await.await;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest;
+import dev.cetera.api.etcdserverpb.WatchGrpc;
+import dev.cetera.api.etcdserverpb.WatchRequest;
+import dev.cetera.config.CommandLine;
+import dev.cetera.config.Config;
+import dev.cetera.embed.RunningMember;
+import dev.cetera.endpoint.TlsContexts;
+import dev.cetera.net.EventLoops;
+import dev.cetera.testkit.LoopbackPorts;
+import dev.cetera.testkit.TestScope;
+import dev.cetera.tls.AllowedNames;
+import dev.cetera.tls.ClientTls;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
+import dev.cetera.tls.TestCa.SignedCertificate;
+import dev.cetera.tls.TlsPolicy;
+import io.grpc.CallOptions;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// A changed CRL at every kind of listener: those of an embedded member, the gRPC proxy and the v2 proxy.
+class RevocationTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final String VERSION = "GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n";
+    private static final String WATCH = "POST /v3beta/watch HTTP/1.1\r\nHost: localhost\r\nContent-Length: 33\r\n\r\n"
+            + "{\"create_request\":{\"key\":\"aw==\"}}";
+    private static final String WEB_SOCKET = "GET /v3beta/watch HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\n"
+            + "Connection: Upgrade\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n";
+
+    @RegisterExtension
+    final TestScope scope = new TestScope();
+
+    private TestCa ca;
+    private int clientPort;
+    private int peerPort;
+    private int metricsPort;
+    private int grpcProxyPort;
+    private int v2ProxyPort;
+
+    @Test
+    void aChangedCrlClosesExactlyTheConnectionsThatItRevokes() throws Exception {
+        ca = new TestCa(scope.directory(), "ca");
+        var alice = ca.sign("alice", CertificateSpec.of("alice"));
+        var bob = ca.sign("bob", CertificateSpec.of("bob"));
+        startServers();
+        var endsOfAlice = connectEverywhere(alice);
+        var endsOfBob = connectEverywhere(bob);
+
+        // The CA file now trusts neither of them.
+        TestCa.replace(ca.file(), Files.readString(new TestCa(scope.directory(), "other").file()));
+        ca.revoke(bob);
+
+        endsOfBob.forEach((name, end) -> await(name + " closes the revoked connection", TIMEOUT, end::isDone));
+        assertThat(endsOfAlice)
+                .allSatisfy((name, end) -> assertThat(end).as(name).isNotDone());
+    }
+
+    private void startServers() throws Exception {
+        try (var client = LoopbackPorts.reserve();
+                var peer = LoopbackPorts.reserve();
+                var metrics = LoopbackPorts.reserve()) {
+            clientPort = client.getLocalPort();
+            peerPort = peer.getLocalPort();
+            metricsPort = metrics.getLocalPort();
+        }
+        var own = ca.sign("server", CertificateSpec.of("", "IP:127.0.0.1"));
+        var crl = ca.revoke();
+        var clientTls = List.of(
+                "--cert-file=" + own.certificate(),
+                "--key-file=" + own.key(),
+                "--trusted-ca-file=" + ca.file(),
+                "--client-crl-file=" + crl);
+        var tls = with(
+                clientTls,
+                "--client-cert-auth",
+                "--peer-cert-file=" + own.certificate(),
+                "--peer-key-file=" + own.key(),
+                "--peer-trusted-ca-file=" + ca.file(),
+                "--peer-crl-file=" + crl,
+                "--peer-client-cert-auth",
+                "--initial-cluster=default=" + url(peerPort));
+        var memberFlags = with(
+                tls,
+                "--unsafe-no-fsync",
+                "--raft-read-timeout=5m",
+                "--listen-client-urls=" + url(clientPort),
+                "--advertise-client-urls=" + url(clientPort),
+                "--listen-peer-urls=" + url(peerPort),
+                "--initial-advertise-peer-urls=" + url(peerPort),
+                "--listen-metrics-urls=" + url(metricsPort));
+        scope.closing(new RunningMember(scope.directory().resolve("member"), memberFlags.toArray(String[]::new)));
+
+        var eventLoops = scope.closing(EventLoops.forProxy());
+        var command = with(
+                List.of("grpc-proxy", "start", "--listen-addr=127.0.0.1:0", "--endpoints=" + url(clientPort)),
+                "--cert=" + own.certificate(),
+                "--key=" + own.key(),
+                "--cacert=" + ca.file());
+        command.addAll(clientTls);
+        var grpcProxy = ProxyProgram.startGrpcProxy(
+                (CommandLine.Outcome.Proxy) CommandLine.read(command, Map.of()), eventLoops, _ -> {});
+        grpcProxyPort = scope.closing(grpcProxy).address().getPort();
+        var v2Flags = with(
+                tls,
+                "--proxy=on",
+                "--listen-client-urls=" + url(0),
+                "--data-dir=" + scope.directory().resolve("proxy"));
+        var v2Proxy = V2ProxyStep.start(Config.ofFlags(v2Flags.toArray(String[]::new)), eventLoops);
+        v2ProxyPort = scope.closing(v2Proxy).addresses().getFirst().getPort();
+    }
+
+    private static List<String> with(List<String> flags, String... more) {
+        var all = new ArrayList<>(flags);
+        all.addAll(List.of(more));
+        return all;
+    }
+
+    private static String url(int port) {
+        return "https://127.0.0.1:" + port;
+    }
+
+    /// Returns the end of each connection.
+    private Map<String, Future<?>> connectEverywhere(SignedCertificate certificate) throws Exception {
+        var tls = ClientTls.open(certificate.tlsConfig(ca.file()), TlsPolicy.DEFAULT, AllowedNames.ANY, "");
+        var context =
+                TlsContexts.context(ca.file(), certificate.certificate(), certificate.key(), TlsContexts.Checks.ALL);
+        return Map.of(
+                "gRPC", watch(tls, clientPort),
+                "the gateway", request(context, clientPort, WATCH, "200"),
+                "the WebSocket", request(context, clientPort, WEB_SOCKET, "101"),
+                "the metrics port", request(context, metricsPort, VERSION.replace("version", "health"), "200"),
+                "the peer port", request(context, peerPort, VERSION, "200"),
+                "the gRPC proxy", watch(tls, grpcProxyPort),
+                "the v2 proxy", request(context, v2ProxyPort, VERSION, ""));
+    }
+
+    private Future<?> request(SSLContext context, int port, String request, String status) throws Exception {
+        var socket = scope.closing((SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port));
+        socket.getOutputStream().write(request.getBytes(US_ASCII));
+        assertThat(new String(socket.getInputStream().readNBytes(12), US_ASCII)).startsWith("HTTP/1.1 " + status);
+        return inBackground(() -> socket.getInputStream().transferTo(OutputStream.nullOutputStream()));
+    }
+
+    private Future<?> watch(ClientTls tls, int port) throws Exception {
+        var channel = NettyChannelBuilder.forAddress("127.0.0.1", port)
+                .sslContext(tls.forGrpc())
+                .build();
+        scope.closing(channel::shutdownNow);
+        var stream = ClientCalls.blockingBidiStreamingCall(channel, WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        stream.write(WatchRequest.newBuilder()
+                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")))
+                .build());
+        assertThat(stream.read().getCreated()).isTrue();
+        return inBackground(stream::read);
+    }
+
+    private static Future<?> inBackground(Callable<?> task) {
+        var future = new FutureTask<>(task);
+        Thread.ofVirtual().start(future);
+        return future;
+    }
+}
