@@ -102,6 +102,7 @@ class FeatureTest {
             Map.entry(Feature.STATUS_NEEDS_ROOT, "-3.3.27 +3.4.45 -3.5.33"),
             Map.entry(Feature.AUTH_STATUS_ENTRY, "-3.4.45 +3.5.0 +3.7.1"),
             Map.entry(Feature.PUBLIC_AUTH_STATUS, "-3.6.0 +3.7.0 +3.7.1"),
+            Map.entry(Feature.RENEWAL_NEEDS_VALID_TOKEN, "-3.6.0 +3.7.0 +3.7.1"),
             Map.entry(Feature.CODED_AUTH_ERRORS, "-3.3.0 +3.4.0 +3.7.1"),
             Map.entry(Feature.CODED_MAINTENANCE_ERRORS, "-3.5.0 +3.6.0 +3.7.1"),
             Map.entry(Feature.EMPTY_WATCH_RANGE_REASON, "-3.3.0 +3.4.0 +3.7.1"),
