@@ -14,6 +14,9 @@ final class PriorityScenario {
     private static final long WAIT =
             EventQueue.MILLISECOND * SimLimits.PRIORITY_WAIT_ELECTIONS * Host.ELECTION_TICKS * Host.TICK_MILLIS;
 
+    /// Allows for the waits that short terms during the faults have doubled.
+    private static final int MAX_WAITS = 256;
+
     private final FinalChecks finalChecks;
     private final EventQueue eventQueue;
 
@@ -23,6 +26,13 @@ final class PriorityScenario {
     }
 
     void run() throws Exception {
+        for (int i = 0; i < MAX_WAITS; i++) {
+            finalChecks.await(() -> isWaitDoubled() ? null : describeWrongLeader());
+            if (!isWaitDoubled()) {
+                break;
+            }
+            eventQueue.runUntil(eventQueue.now() + WAIT);
+        }
         finalChecks.await(this::describeWrongLeader);
         var leader = leader();
         long term = leader.state().status().term();
@@ -30,6 +40,11 @@ final class PriorityScenario {
         ReferenceLog.check(
                 leader.isLeader() && leader.state().status().term() == term,
                 () -> leader + " does not stay the leader, although no priority is higher");
+    }
+
+    private boolean isWaitDoubled() {
+        var reason = describeWrongLeader();
+        return reason != null && reason.contains("after a short term");
     }
 
     private @Nullable String describeWrongLeader() {

@@ -51,6 +51,10 @@ public final class Failover {
 
     /// The ticks for which the latest transfer may still elect its target; 0 while all priorities are equal.
     private int transferTicks;
+
+    /// The latest term that a transfer has begun.
+    private long transferTerm;
+
     private long earlyIndex;
     private @Nullable HealthReport lastReport;
     private int ticksSinceReport;
@@ -125,14 +129,18 @@ public final class Failover {
 
     public void onMessage(Message message) {
         monitor.links.onMessage(message);
-        if (hasUnequalPriorities && isPartOfTransfer(message)) {
-            setTransferTicks(thresholds.election());
+        if (message instanceof Message.TimeoutNow timeout) {
+            onTransfer(timeout.term() + 1);
+        } else if (message instanceof Message.VoteRequest request && request.campaign() == Message.Campaign.TRANSFER) {
+            onTransfer(request.term());
         }
     }
 
-    private static boolean isPartOfTransfer(Message message) {
-        return message instanceof Message.TimeoutNow
-                || (message instanceof Message.VoteRequest request && request.campaign() == Message.Campaign.TRANSFER);
+    private void onTransfer(long newTerm) {
+        transferTerm = Math.max(transferTerm, newTerm);
+        if (hasUnequalPriorities) {
+            setTransferTicks(thresholds.election());
+        }
     }
 
     private void setTransferTicks(int ticks) {
@@ -232,19 +240,20 @@ public final class Failover {
                     new PriorityPolicy(priority, priorityWaitTicks, thresholds, monitor, transport, membership);
         }
         if (priorityPolicy != null) {
-            priorityPolicy.tick(raft);
+            priorityPolicy.tick(raft, transferTerm);
         }
     }
 
     private HealthReport.Candidacy candidacy() {
+        boolean wouldHandOver = monitor.diskHandover.wasDueLately();
         if (!hasUnequalPriorities) {
-            return new HealthReport.Candidacy(priority, isStopping, List.of());
+            return new HealthReport.Candidacy(priority, isStopping, wouldHandOver, List.of());
         }
         var unlinked = monitor.links.peers().stream()
                 .filter(id -> !transport.receivesFrom(id))
                 .limit(HealthReport.MAX_PEERS - monitor.links.heard().size())
                 .toList();
-        return new HealthReport.Candidacy(priority, isStopping, unlinked);
+        return new HealthReport.Candidacy(priority, isStopping, wouldHandOver, unlinked);
     }
 
     private void updateAvailability(Raft raft) {

@@ -14,8 +14,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A handover is an ordinary leadership transfer, which is always safe. These rules avoid flapping:
 ///
-/// - A WAL counts as slower only while a quorum without the leader acknowledges within two ticks. That is false if all
-///   disks are slow.
+/// - [DiskHandover] compares this member's WAL with those of the others.
 /// - The successor must reach every member that the leader reaches, and have neither a slow disk nor entries waiting to
 ///   be applied.
 /// - A member starts at most one handover in ten election timeouts, unless its backend blocks writes.
@@ -26,16 +25,10 @@ final class HandoverPolicy {
     private final boolean isFailoverEnabled;
     private final PeerLinks links;
     private final BackendMonitor backend;
+    private final DiskHandover disks;
     private final Successors successors;
     private final Thresholds thresholds;
     private final Counter handovers;
-
-    private long previousPeerIndex;
-    private long previousLastIndex;
-    private long earlierLastIndex;
-
-    /// The consecutive ticks at which a quorum was prompt, and this member's WAL was over a tick behind it.
-    private int walLagTicks;
 
     private long ticksSinceHandover = Integer.MAX_VALUE;
     private boolean isSteppingDown;
@@ -47,6 +40,7 @@ final class HandoverPolicy {
         this.isFailoverEnabled = isFailoverEnabled;
         this.links = monitor.links;
         this.backend = monitor.backend;
+        this.disks = monitor.diskHandover;
         this.successors = monitor.successors;
         this.thresholds = thresholds;
         this.handovers = handovers;
@@ -56,14 +50,8 @@ final class HandoverPolicy {
     ///
     /// @param priorities null if all priorities have been equal
     void tick(Raft raft, @Nullable PriorityPolicy priorities) {
-        long peerIndex = raft.peerQuorumIndex();
-        boolean isQuorumPrompt = peerIndex >= earlierLastIndex;
-        walLagTicks = isQuorumPrompt && raft.durableIndex() < previousPeerIndex ? walLagTicks + 1 : 0;
-        previousPeerIndex = peerIndex;
-        earlierLastIndex = previousLastIndex;
-        previousLastIndex = raft.lastIndex();
         ticksSinceHandover++;
-        boolean isBackendStalled = backend.blocksWrites() || backend.stalledTicks() >= thresholds.hung();
+        boolean isBackendStalled = disks.isBackendStalled();
         isSteppingDown &= isBackendStalled;
         priorityTarget = raft.transferee() == priorityTarget ? priorityTarget : 0;
         if (raft.status().role() != Role.LEADER
@@ -74,7 +62,7 @@ final class HandoverPolicy {
         if (isBackendStalled) {
             forBackend(raft);
         } else if (isFailoverEnabled && !isPaused()) {
-            if (walLagTicks >= thresholds.walHandover()) {
+            if (disks.isWalSlower()) {
                 transfer(raft, _ -> true, "this member's disk is much slower than those of a quorum");
             } else {
                 forLink(raft);

@@ -35,6 +35,7 @@ final class HealthMonitor {
     final PeerLinks links;
     final DiskMonitor wal;
     final BackendMonitor backend;
+    final DiskHandover diskHandover;
     final Successors successors;
     final PeerSurvey survey;
 
@@ -74,6 +75,7 @@ final class HealthMonitor {
         this.links = new PeerLinks(self, thresholds);
         this.wal = new DiskMonitor(time.nanos(), thresholds);
         this.backend = new BackendMonitor(backendState, thresholds);
+        this.diskHandover = new DiskHandover(backend, thresholds);
         this.successors = new Successors(links, transport, thresholds);
     }
 
@@ -85,6 +87,7 @@ final class HealthMonitor {
         links.tick(raft);
         wal.tick(time.nanos());
         backend.tick();
+        diskHandover.tick(raft);
         var status = raft.status();
         uncommitted.tick(status.leader() != 0 && status.commit() < status.lastIndex(), status.commit());
         boolean hasApplied = status.applied() >= applyTarget;

@@ -37,9 +37,10 @@ record HealthReport(
     ///
     /// @param priority its `--leader-priority`
     /// @param isStopping whether it has begun to stop; encoded among the flags
+    /// @param wouldHandOver see [DiskHandover#wasDueLately]; encoded among the flags
     /// @param unlinked the peers to whose URLs it has no connection. Only this shows its links to etcd members,
     ///     which are silent towards a follower. Empty while all priorities are equal.
-    record Candidacy(int priority, boolean isStopping, List<Long> unlinked) {}
+    record Candidacy(int priority, boolean isStopping, boolean wouldHandOver, List<Long> unlinked) {}
 
     /// The number of peers whose IDs fit a message three times. The heard and the unlinked peers share one third.
     static final int MAX_PEERS = 40;
@@ -51,6 +52,7 @@ record HealthReport(
     private static final int UNRELIABLE = 16;
     private static final int ONE_UNREADY_AT_MOST = 32;
     private static final int STOPPING = 64;
+    private static final int WOULD_HAND_OVER = 128;
 
     /// Returns whether the sender of this report is connected to all other `members`.
     boolean reaches(long sender, List<Long> members) {
@@ -69,7 +71,8 @@ record HealthReport(
                 | (isReady ? READY : 0)
                 | (isUnreliable ? UNRELIABLE : 0)
                 | (hasOneUnreadyAtMost ? ONE_UNREADY_AT_MOST : 0)
-                | (candidacy.isStopping() ? STOPPING : 0)));
+                | (candidacy.isStopping() ? STOPPING : 0)
+                | (candidacy.wouldHandOver() ? WOULD_HAND_OVER : 0)));
         for (var ids : List.of(heard, connected, stalled)) {
             writeIds(out, ids);
         }
@@ -100,7 +103,7 @@ record HealthReport(
                     readIds(in),
                     readIds(in),
                     in.getInt(),
-                    new Candidacy(in.get(), (flags & STOPPING) != 0, readIds(in)));
+                    new Candidacy(in.get(), (flags & STOPPING) != 0, (flags & WOULD_HAND_OVER) != 0, readIds(in)));
         } catch (BufferUnderflowException _) {
             return null;
         }

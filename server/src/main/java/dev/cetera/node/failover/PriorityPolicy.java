@@ -23,12 +23,15 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Each change of leader renews all leases in full. The leader therefore yields only to a voter that has had no fault
 /// for a long *wait* within this term, which also keeps an operator's transfer in effect for that long.
+/// [ShortTerms] extends the wait of a voter that is fit only until it leads.
 final class PriorityPolicy {
     /// The part of the wait for which the leader stays after a change or a snapshot, because further steps may follow.
     private static final int QUIET_DIVISOR = 10;
 
     /// The part of the wait for which a transfer is put off if a higher priority is about to complete its own wait.
     private static final int PATIENCE_DIVISOR = 60;
+
+    private static final String SLOW_DISK = "its disk is too slow or full";
 
     /// A peer that has reported a priority, as observed in this term.
     private static final class Candidate {
@@ -65,6 +68,7 @@ final class PriorityPolicy {
     private final Thresholds thresholds;
     private final PeerLinks links;
     private final Successors successors;
+    private final ShortTerms shortTerms;
     private final RaftTransport transport;
     private final Supplier<Membership> membership;
     private final Map<Long, Candidate> candidates = new TreeMap<>();
@@ -90,13 +94,17 @@ final class PriorityPolicy {
         this.thresholds = thresholds;
         this.links = monitor.links;
         this.successors = monitor.successors;
+        this.shortTerms = new ShortTerms(waitTicks, links);
         this.transport = transport;
         this.membership = membership;
     }
 
     /// Observes the peers, and passes the resulting preferences to [Successors].
-    void tick(Raft raft) {
+    ///
+    /// @param transferTerm the latest term that a transfer has begun
+    void tick(Raft raft, long transferTerm) {
         var status = raft.status();
+        shortTerms.tick(status, transferTerm);
         if (status.role() != Role.LEADER || status.term() != term) {
             term = status.term();
             candidates.clear();
@@ -142,7 +150,8 @@ final class PriorityPolicy {
             candidate.sampleTicks = 0;
         }
         candidate.fault = findFault(raft.status().id(), id, candidate);
-        if (candidate.fault != null && candidate.fitTicks > 0) {
+        // A slow disk often shows first as a vaguer fault.
+        if (candidate.fault != null && (candidate.fitTicks > 0 || candidate.fault.equals(SLOW_DISK))) {
             candidate.lastFault = candidate.fault;
         }
         candidate.fitTicks = candidate.fault == null && priority > ownPriority ? candidate.fitTicks + 1 : 0;
@@ -164,8 +173,8 @@ final class PriorityPolicy {
             return "it is stopping";
         } else if (successors.isUnresponsive(id)) {
             return "it does not acknowledge the leader's messages";
-        } else if (report.isUnreliable() || links.acknowledgesLate(id)) {
-            return "its disk is too slow or full";
+        } else if (report.isUnreliable() || report.candidacy().wouldHandOver() || links.acknowledgesLate(id)) {
+            return SLOW_DISK;
         } else if (candidate.unlinkedTicks > thresholds.settle()) {
             // The links also differ for a moment whenever a third member starts or stops.
             return linkFault.orElseThrow();
@@ -252,6 +261,7 @@ final class PriorityPolicy {
                     && !candidate.wasTried
                     && report != null
                     && !report.isUnreliable()
+                    && !report.candidacy().wouldHandOver()
                     && !report.candidacy().isStopping();
         });
     }
@@ -259,14 +269,14 @@ final class PriorityPolicy {
     /// Returns the voter to yield to now, if any, and starts its wait again in case the transfer fails.
     OptionalLong takeTarget() {
         // The waits of one term begin a few ticks apart, which must not cost a second transfer.
-        long almostTicks = waitTicks - waitTicks / PATIENCE_DIVISOR;
+        long patienceTicks = waitTicks / PATIENCE_DIVISOR;
         var best = candidates.entrySet().stream()
-                .filter(entry ->
-                        entry.getValue().fitTicks >= almostTicks && canTakeOver(entry.getKey(), entry.getValue()))
+                .filter(entry -> entry.getValue().fitTicks >= shortTerms.waitTicks(entry.getKey()) - patienceTicks
+                        && canTakeOver(entry.getKey(), entry.getValue()))
                 .max(Map.Entry.comparingByValue(Comparator.<Candidate>comparingInt(candidate -> candidate.priority)
                         .thenComparingLong(candidate -> candidate.fitTicks)))
                 .orElse(null);
-        if (best == null || best.getValue().fitTicks < waitTicks || delayTicks > 0) {
+        if (best == null || best.getValue().fitTicks < shortTerms.waitTicks(best.getKey()) || delayTicks > 0) {
             return OptionalLong.empty();
         }
         best.getValue().fitTicks = 0;
@@ -289,9 +299,10 @@ final class PriorityPolicy {
     private String obstacle(long id, Candidate candidate) {
         if (candidate.fault != null) {
             return candidate.fault;
-        } else if (candidate.fitTicks < waitTicks) {
+        } else if (candidate.fitTicks < shortTerms.waitTicks(id)) {
             return (candidate.wasTried ? "a transfer to it has not succeeded, and " : "") + "it has been fit for "
-                    + seconds(candidate.fitTicks) + " of " + seconds(waitTicks) + " s"
+                    + seconds(candidate.fitTicks) + " of " + seconds(shortTerms.waitTicks(id)) + " s"
+                    + shortTerms.describe(id)
                     + (candidate.lastFault == null ? "" : " (last fault: " + candidate.lastFault + ")");
         } else if (delayTicks > 0) {
             return delayReason;

@@ -6,6 +6,7 @@ import dev.cetera.api.etcdserverpb.MemberAddRequest;
 import dev.cetera.node.engine.Engine.Stage;
 import dev.cetera.node.engine.InMemoryCluster.TestMember;
 import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
+import dev.cetera.node.spi.NodeLimits;
 import dev.cetera.raft.Message;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,12 +15,14 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The rules of `--leader-priority`, with the real wait. The first member leads when each test begins.
 class LeaderPriorityTest {
     private static final long WAIT_MILLIS = 600_000;
 
+    private NodeLimits limits = NodeLimits.DEFAULTS;
     private InMemoryCluster cluster;
     private List<TestMember> members;
     private TestMember first;
@@ -40,6 +43,7 @@ class LeaderPriorityTest {
         for (int i = 0; i < priorities.length; i++) {
             members.get(i).configure("leader-priority", String.valueOf(priorities[i]));
             members.get(i).logLimits = members.get(i).logLimits.withWalBytes(0);
+            members.get(i).limits = limits;
             members.get(i).start();
         }
         cluster.awaitReady();
@@ -141,6 +145,88 @@ class LeaderPriorityTest {
                     .orElseThrow();
             assertThat(priorities[members.indexOf(cluster.leader())]).isEqualTo(highest);
         }
+    }
+
+    /// Writes once, and holds the sync of some members. With ticks of 20 ms, no sync is slow in absolute terms.
+    private void writeWithSyncOf(int ticks, List<TestMember> slowMembers) throws Exception {
+        slowMembers.forEach(member -> member.stalledStages.add(Stage.WAL));
+        cluster.leader().put("key", "value");
+        cluster.runUntilIdle();
+        for (int tick = 0; tick < ticks; tick++) {
+            cluster.time.advanceWithoutTick(20);
+            members.forEach(member -> member.engine().timers().tick());
+            cluster.runUntilIdle();
+        }
+        slowMembers.forEach(member -> member.stalledStages.clear());
+        cluster.runUntilIdle();
+        cluster.advanceTime(3000);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, false, false", "8, false, false", "9, false, true", "9, true, false"})
+    void aMemberIsUnfitForItsDiskExactlyIfItWouldHandOver(int syncTicks, boolean areAllSlow, boolean handsOver)
+            throws Exception {
+        var slowMembers = areAllSlow ? members : List.of(last);
+        cluster.advanceTime(10_000);
+        var fitFor = "it has been fit for " + (handsOver ? "[12]" : "1[345]") + " of 600 s";
+        writeWithSyncOf(syncTicks, slowMembers);
+        assertThat(obstacle(last.id())).matches(fitFor + (handsOver ? " .last fault: its disk is too slow.*" : ""));
+
+        moveLeader(last);
+        writeWithSyncOf(syncTicks, slowMembers);
+        assertThat(last.isLeader()).isNotEqualTo(handsOver);
+    }
+
+    private void awaitLeadOfLastAfter(int seconds) throws Exception {
+        assertLeaderStays((seconds - 8) * 1000L);
+        cluster.advanceTime(14_000);
+        assertThat(cluster.leader()).isSameAs(last);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"disk, its disk was too slow or full", "crash, it failed or lost its quorum", "link, it lost a link"})
+    void theWaitDoublesAfterEachShortTermUntilATermLasts(String fault, String cause) throws Exception {
+        limits = new NodeLimits(
+                limits.inflightAppends(),
+                limits.inboundMessageBytes(),
+                limits.maxCompactionWaitNanos(),
+                30,
+                limits.state());
+        start(0, 0, 1);
+        first.propose(SteppedEngine.grant(7, 100));
+        for (int wait = 30; wait < 120; wait *= 2) {
+            awaitLeadOfLastAfter(wait);
+            assertThat(last.engine().machine().lessor().exists(7)).isTrue();
+            switch (fault) {
+                case "disk" -> writeWithSyncOf(9, List.of(last));
+                case "crash" -> {
+                    last.kill();
+                    cluster.advanceTime(3000);
+                    last.start();
+                }
+                default -> {
+                    cluster.allowLinks(link -> !Set.of(first, last).containsAll(List.of(link.from(), link.to())));
+                    cluster.advanceTime(3000);
+                    cluster.heal();
+                }
+            }
+            cluster.advanceTime(3000);
+            assertThat(obstacle(last.id())).contains(" of " + 2 * wait + " s, after a short term in which " + cause);
+        }
+        awaitLeadOfLastAfter(120);
+        assertThat(last.engine().machine().lessor().exists(7)).isFalse();
+
+        assertLeaderStays(30_000);
+        moveLeader(first);
+        awaitLeadOfLastAfter(30);
+    }
+
+    @Test
+    void aFaultAfterALongTermDoesNotExtendTheWait() throws Exception {
+        moveLeader(last);
+        assertLeaderStays(WAIT_MILLIS);
+        writeWithSyncOf(9, List.of(last));
+        assertThat(obstacle(last.id())).contains(" of 600 s");
     }
 
     @Test

@@ -24,8 +24,8 @@ class HealthReportTest {
             var heard = ids(0, heardCount);
             var stalled = ids(0, HealthReport.MAX_PEERS + 1);
             var unlinked = ids(heardCount, HealthReport.MAX_PEERS);
-            var running = report(heard, stalled, new Candidacy(priority, false, unlinked));
-            var stopping = report(heard, stalled, new Candidacy(priority, true, unlinked));
+            var running = report(heard, stalled, new Candidacy(priority, false, true, unlinked));
+            var stopping = report(heard, stalled, new Candidacy(priority, true, false, unlinked));
 
             for (var report : List.of(running, stopping)) {
                 assertThat(HealthReport.decode(report.encode())).isEqualTo(report);

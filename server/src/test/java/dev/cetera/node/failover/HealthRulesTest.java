@@ -96,7 +96,7 @@ class HealthRulesTest {
                                 reached,
                                 List.of(),
                                 600,
-                                new HealthReport.Candidacy(0, false, List.of())));
+                                new HealthReport.Candidacy(0, false, false, List.of())));
             }
             var cutLinks = members.stream()
                     .filter(id -> id != self && !reports.containsKey(id))
