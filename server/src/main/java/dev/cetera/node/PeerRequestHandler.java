@@ -44,10 +44,10 @@ public interface PeerRequestHandler {
     ///     in time
     void renewAsPrimary(long leaseId, ForwarderTerm forwarder, Callback<Long> callback);
 
-    /// Reports this member's local view of a lease, whether or not it is the primary. The TTL is -1 if the lease
-    /// does not exist.
+    /// Reports a lease as the primary. The TTL is -1 if the lease does not exist.
     ///
-    /// @param callback fails with `ANSWER_TOO_LARGE` if the requested keys do not fit in memory
+    /// @param callback fails with `NOT_LEADER` if this member is not the primary, and with `ANSWER_TOO_LARGE` if
+    ///     the requested keys do not fit in memory
     void localTimeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback);
 
     /// Promotes a learner if this member is the leader.

@@ -213,6 +213,8 @@ final class PeerPortTest {
         assertError(send("POST", "/leases/internal", timeToLive(8)), 404, "lease not found");
         assertError(send("POST", "/leases/internal", new byte[0]), 404, "lease not found");
         assertError(send("POST", "/leases/internal", new byte[] {8, -1}), 400, "error unmarshalling request");
+        server.node.hasLeader = false;
+        assertError(send("POST", "/leases/internal", timeToLive(7)), 500, "not a primary lessor");
         server.node.lagging = true;
         var timedOutResponse = send("POST", "/leases/internal", timeToLive(7));
         assertError(timedOutResponse, 408, "waiting for node to catch up its applied index has timed out");

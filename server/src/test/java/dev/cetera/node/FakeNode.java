@@ -469,7 +469,11 @@ public final class FakeNode implements Node, AutoCloseable {
 
     @Override
     public void localTimeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
-        callback.onSuccess(readTimeToLive(request));
+        if (hasLeader) {
+            callback.onSuccess(readTimeToLive(request));
+        } else {
+            callback.onError(Refusal.NOT_LEADER);
+        }
     }
 
     private synchronized LeaseTimeToLiveResponse readTimeToLive(LeaseTimeToLiveRequest request) {

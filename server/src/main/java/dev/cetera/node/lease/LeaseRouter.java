@@ -5,10 +5,14 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.lease.Lessor;
+import dev.cetera.lease.TimeToLive;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Callback;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.PeerClient;
+import dev.cetera.node.spi.PeerException;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// Serves lease renewals and TTL queries on any member. Only the leader tracks the remaining TTL, so other members
 /// forward these requests to it.
@@ -70,25 +74,61 @@ public final class LeaseRouter {
         renewer.renew(leaseId, localCallback, deadlineNanos);
     }
 
+    /// See [LeaseRenewer#isPrimary].
+    public boolean isPrimary() {
+        return renewer.isPrimary();
+    }
+
     /// Reports a lease's remaining TTL by the leader's clock.
     public void timeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
-        if (lessor.isPrimary()) {
-            callback.onSuccess(localTimeToLive(request));
+        timeToLive(request, callback, time.nanos() + timeoutNanos);
+    }
+
+    private void timeToLive(
+            LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback, long deadlineNanos) {
+        var response = readAsPrimary(request);
+        if (response != null) {
+            callback.onSuccess(response);
         } else {
             forwarder.forward(new LeaderForwarder.Request<>(
-                    leader -> peerClient.timeToLive(leader, request),
-                    () -> timeToLive(request, callback),
+                    leader -> peerClient.timeToLive(leader, request).thenCompose(LeaseRouter::rejectIfDemoted),
+                    () -> timeToLive(request, callback, deadlineNanos),
                     callback,
-                    time.nanos() + timeoutNanos));
+                    deadlineNanos));
         }
     }
 
-    /// Returns this member's local view of a lease. The remaining TTL is unbounded unless this member is the primary.
-    public LeaseTimeToLiveResponse localTimeToLive(LeaseTimeToLiveRequest request) {
+    /// A former leader of an old etcd release responds although it no longer counts down.
+    private static CompletableFuture<LeaseTimeToLiveResponse> rejectIfDemoted(LeaseTimeToLiveResponse response) {
+        return response.getTTL() == TimeToLive.FOREVER_SECONDS
+                ? CompletableFuture.failedFuture(new PeerException("not a primary lessor"))
+                : CompletableFuture.completedFuture(response);
+    }
+
+    /// Reports a lease to a member that has forwarded the request.
+    ///
+    /// @param callback fails with `NOT_LEADER` if this member is not the primary
+    public void localTimeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
+        var response = readAsPrimary(request);
+        if (response != null) {
+            callback.onSuccess(response);
+        } else {
+            callback.onError(Refusal.NOT_LEADER);
+        }
+    }
+
+    /// Returns null unless this member is the primary. Any other has no deadlines, and may lack the lease.
+    private @Nullable LeaseTimeToLiveResponse readAsPrimary(LeaseTimeToLiveRequest request) {
+        if (!isPrimary()) {
+            return null;
+        }
         long now = time.nanos();
         var ttl = request.getKeys()
                 ? lessor.timeToLiveWithKeys(request.getID(), now)
                 : lessor.timeToLive(request.getID(), now);
+        if (ttl.remainingSeconds() == TimeToLive.FOREVER_SECONDS) {
+            return null; // demoted since the check above
+        }
         var response = LeaseTimeToLiveResponse.newBuilder()
                 .setID(request.getID())
                 .setTTL(ttl.remainingSeconds())

@@ -119,7 +119,7 @@ record LeaseRequests(
             Runnable addKeys = () -> executor.submit(callback, () -> addKeys(authorizer, response, callback));
             if (!request.getKeys() || response.getGrantedTTL() == 0) {
                 callback.onSuccess(StreamedResponse.complete(response));
-            } else if (machine.lessor().isPrimary()) {
+            } else if (leaseRouter.isPrimary()) {
                 addKeys.run();
             } else {
                 requests.afterLinearization(callback, addKeys);
@@ -173,7 +173,7 @@ record LeaseRequests(
     /// Reports a lease to a peer, in one message. Only etcd members and older Cetera members request the keys.
     void localTimeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
         if (!request.getKeys()) {
-            callback.onSuccess(leaseRouter.localTimeToLive(request));
+            leaseRouter.localTimeToLive(request, callback);
             return;
         }
         executor.submit(callback, () -> {
@@ -184,7 +184,7 @@ record LeaseRequests(
                 return;
             }
             try {
-                callback.onSuccess(leaseRouter.localTimeToLive(request));
+                leaseRouter.localTimeToLive(request, callback);
             } finally {
                 grant.release().run();
             }

@@ -39,6 +39,7 @@ import java.util.stream.Collectors;
 public final class PeerEndpoints {
     private static final Log LOG = Log.of("etcdserver/api/etcdhttp");
     private static final String PROMOTE_PATH = "/members/promote/";
+    private static final String NOT_PRIMARY = "not a primary lessor";
     private static final String CLUSTER_ID = "X-Etcd-Cluster-Id";
 
     private final Node node;
@@ -200,7 +201,7 @@ public final class PeerEndpoints {
             public void onError(Refusal error) {
                 reply.accept(
                         switch (error) {
-                            case NOT_LEADER -> Response.error(400, "not a primary lessor");
+                            case NOT_LEADER -> Response.error(400, NOT_PRIMARY);
                             case TIMED_OUT -> applyTimeout();
                             default -> Response.error(400, error.text());
                         });
@@ -236,7 +237,7 @@ public final class PeerEndpoints {
 
             @Override
             public void onError(Refusal error) {
-                reply.accept(Response.error(500, error.text()));
+                reply.accept(Response.error(500, error == Refusal.NOT_LEADER ? NOT_PRIMARY : error.text()));
             }
         };
         onceCaughtUp(reply, () -> node.localTimeToLive(parsed.getLeaseTimeToLiveRequest(), callback));

@@ -391,6 +391,9 @@ public final class InMemoryCluster implements AutoCloseable {
     /// The number of peer requests about leases.
     public int leaseRequests;
 
+    /// Maps a member's report of a lease to its response.
+    public UnaryOperator<LeaseTimeToLiveResponse> alterTimeToLive = response -> response;
+
     int progressRequests;
 
     /// The addressee of each request for a hash.
@@ -669,12 +672,13 @@ public final class InMemoryCluster implements AutoCloseable {
                 dev.cetera.cluster.Member leader, LeaseTimeToLiveRequest request) {
             leaseRequests++;
             var testMember = reachable(leader);
-            return testMember == null
-                    ? noResponse()
-                    : afterCatchUp(
-                            testMember,
-                            callback -> callback.onSuccess(
-                                    testMember.engine().tasks().leaseRouter().localTimeToLive(request)));
+            if (testMember == null) {
+                return noResponse();
+            }
+            var router = testMember.engine().tasks().leaseRouter();
+            CompletableFuture<LeaseTimeToLiveResponse> response =
+                    afterCatchUp(testMember, callback -> router.localTimeToLive(request, callback));
+            return response.thenApply(alterTimeToLive);
         }
 
         @Override

@@ -8,6 +8,7 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Membership;
 import dev.cetera.disk.FakeDisk;
+import dev.cetera.lease.TimeToLive;
 import dev.cetera.node.ForwarderTerm;
 import dev.cetera.node.apply.AppliedIndexWaiters;
 import dev.cetera.node.engine.Engine;
@@ -19,6 +20,7 @@ import dev.cetera.raft.Role;
 import dev.cetera.raft.Status;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -118,6 +120,72 @@ class LeaseRouterTest {
                 assertThat(response.getGrantedTTL()).isEqualTo(TTL);
                 assertThat(response.getKeys(0).toStringUtf8()).isEqualTo("key");
             }
+        }
+    }
+
+    @Test
+    void leaseRequestsAtAnyStepOfATransferGetTheRealTtl() throws Exception {
+        var random = new Random(1);
+        try (var cluster = clusterWithLease()) {
+            var members = List.copyOf(cluster.members.values());
+            for (int round = 0; round < 30; round++) {
+                var target = cluster.follower();
+                var ttlResults = new ArrayList<RecordingCallback<LeaseTimeToLiveResponse>>();
+                var renewals = new ArrayList<RecordingCallback<Long>>();
+                cluster.leader().engine().consensus().transferLeader(target.id(), new RecordingCallback<>());
+                for (int step = 0; step < 10; step++) {
+                    for (var member : members) {
+                        member.stalledStages.clear();
+                        member.stalledStages.add(Stage.values()[random.nextInt(Stage.values().length)]);
+                        ttlResults.add(timeToLive(member, LEASE));
+                        renewals.add(renew(member));
+                    }
+                    cluster.runUntilIdle();
+                }
+                members.forEach(member -> member.stalledStages.clear());
+                cluster.runUntilIdle();
+                cluster.advanceTime(300);
+                assertThat(cluster.leader()).isSameAs(target);
+                assertThat(ttlResults)
+                        .allSatisfy(result -> assertThat(result.values)
+                                .singleElement()
+                                .satisfies(response ->
+                                        assertThat(response.getTTL()).isBetween(TTL - 1, TTL + 1)));
+                assertThat(renewals)
+                        .allSatisfy(renewal -> assertThat(renewal.values).containsExactly(TTL));
+            }
+        }
+    }
+
+    @Test
+    void aFormerLeaderRefusesToReportALeaseEvenBeforeItsDemotion() throws Exception {
+        try (var cluster = clusterWithLease()) {
+            var former = cluster.leader();
+            former.stalledStages.add(Stage.APPLY);
+            former.engine().consensus().transferLeader(cluster.follower().id(), new RecordingCallback<>());
+            cluster.runUntilIdle();
+            cluster.leader().propose(SteppedEngine.grant(8, TTL));
+            cluster.runUntilIdle();
+            assertThat(former.engine().machine().lessor().isPrimary()).isTrue();
+
+            var forwarded = new RecordingCallback<LeaseTimeToLiveResponse>();
+            former.engine().tasks().leaseRouter().localTimeToLive(timeToLiveWithKeysRequest(LEASE), forwarded);
+            assertThat(forwarded.refusals).containsExactly(Refusal.NOT_LEADER);
+            assertThat(timeToLive(former, 8).values.getFirst().getTTL()).isEqualTo(TTL);
+        }
+    }
+
+    @Test
+    void aFollowerAsksAgainIfADemotedEtcdMemberResponds() throws Exception {
+        try (var cluster = clusterWithLease()) {
+            cluster.alterTimeToLive = response ->
+                    response.toBuilder().setTTL(TimeToLive.FOREVER_SECONDS).build();
+            var ttlResult = timeToLive(cluster.follower(), LEASE);
+            cluster.advanceTime(200);
+            assertThat(ttlResult.isPending()).isTrue();
+            cluster.alterTimeToLive = response -> response;
+            cluster.advanceTime(100);
+            assertThat(ttlResult.values.getFirst().getTTL()).isEqualTo(TTL - 1);
         }
     }
 

@@ -160,8 +160,10 @@ public final class SimPeerClient implements PeerClient {
                         .tasks()
                         .awaitApplied(callbackFor(
                                 response,
-                                _ -> response.complete(
-                                        peer.engine().tasks().leaseRouter().localTimeToLive(request)))));
+                                _ -> peer.engine()
+                                        .tasks()
+                                        .leaseRouter()
+                                        .localTimeToLive(request, callbackFor(response, response::complete)))));
     }
 
     @Override
