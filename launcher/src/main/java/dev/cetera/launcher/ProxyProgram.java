@@ -14,6 +14,7 @@ import dev.cetera.proxy.grpc.GrpcProxy;
 import dev.cetera.proxy.tcp.TcpProxy;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -119,15 +120,10 @@ final class ProxyProgram {
 
     private static InetSocketAddress listenAddress(Outcome.Proxy command) throws IOException {
         var url = command.listenUrl();
-        InetSocketAddress address;
         try {
-            address = Hosts.listenAddress(url.host(), url.port());
-        } catch (IllegalArgumentException e) {
+            return Hosts.listenAddress(url.host(), url.port());
+        } catch (IllegalArgumentException | UnknownHostException e) {
             throw new IOException("listen tcp " + url.address() + ": " + e.getMessage(), e);
         }
-        if (address.isUnresolved()) {
-            throw new IOException("listen tcp " + url.address() + ": lookup " + url.host() + ": no such host");
-        }
-        return address;
     }
 }

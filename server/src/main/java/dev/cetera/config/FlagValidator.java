@@ -5,8 +5,8 @@ import dev.cetera.config.FlagReader.FatalConfigException;
 import dev.cetera.config.FlagValues.BadLiteral;
 import dev.cetera.config.Note.Level;
 import dev.cetera.config.Note.Phase;
+import dev.cetera.endpoint.Hosts;
 import dev.cetera.golang.GoStrconv;
-import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -67,7 +67,7 @@ final class FlagValidator {
                 MemberSetting.LISTEN_CLIENT_HTTP_URLS,
                 MemberSetting.LISTEN_METRICS_URLS)) {
             for (var url : flags.urls(setting)) {
-                if (!url.isSocketFile() && !url.host().equals("localhost") && !isAddressLiteral(url.host())) {
+                if (!url.isSocketFile() && !url.host().equals("localhost") && Hosts.parseAddress(url.host()) == null) {
                     throw conflict("expected IP in URL for binding (" + url + ")");
                 }
             }
@@ -305,13 +305,5 @@ final class FlagValidator {
 
     private static ConflictException conflict(String message) {
         return new ConflictException(message, null);
-    }
-
-    private static boolean isAddressLiteral(String host) {
-        try {
-            return !host.isEmpty() && InetAddress.ofLiteral(host) != null;
-        } catch (IllegalArgumentException e) {
-            return false;
-        }
     }
 }

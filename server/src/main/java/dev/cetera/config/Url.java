@@ -1,8 +1,8 @@
 package dev.cetera.config;
 
 import dev.cetera.config.FlagValues.BadLiteral;
+import dev.cetera.endpoint.Hosts;
 import dev.cetera.golang.GoStrconv;
-import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -88,13 +88,8 @@ public record Url(String scheme, String host, String port) implements Comparable
 
     /// Returns whether only this host can reach the URL: it is a socket, or on loopback.
     public boolean isLocal() {
-        try {
-            return isSocketFile()
-                    || host.equals("localhost")
-                    || InetAddress.ofLiteral(host).isLoopbackAddress();
-        } catch (IllegalArgumentException _) {
-            return false;
-        }
+        var address = Hosts.parseAddress(host);
+        return isSocketFile() || host.equals("localhost") || (address != null && address.isLoopbackAddress());
     }
 
     static String join(List<Url> urls) {

@@ -28,11 +28,11 @@ import dev.cetera.tls.MemberCertificates;
 import dev.cetera.tls.SelfSigned;
 import dev.cetera.tls.ServerTls;
 import dev.cetera.tls.TlsPolicy;
-import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -120,7 +120,7 @@ public final class Listeners {
             return null;
         }
         for (var url : config.addresses().advertisePeer()) {
-            var address = NetUtil.createInetAddressFromIpAddressString(url.host());
+            var address = Hosts.parseAddress(url.host());
             if (address != null && !address.isLoopbackAddress() && !address.isAnyLocalAddress()) {
                 LOG.info("setting member local address " + url.host());
                 return address;
@@ -419,7 +419,7 @@ public final class Listeners {
     static InetSocketAddress tcpAddress(Url url) throws BindFailure {
         try {
             return Hosts.listenAddress(url.host().isEmpty() ? Hosts.LOCAL : url.host(), url.port());
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException | UnknownHostException e) {
             throw new BindFailure("tcp", url.address(), e);
         }
     }

@@ -3,12 +3,12 @@ package dev.cetera.limits;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import dev.cetera.endpoint.Hosts;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.logs.Log;
 import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.math.BigDecimal;
-import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
@@ -189,11 +189,11 @@ public final class LimitsFile {
         if (value == null) {
             return "";
         }
-        try {
-            return NetUtil.toAddressString(InetAddress.ofLiteral(value.getValue()));
-        } catch (IllegalArgumentException _) {
+        var address = Hosts.parseAddress(value.getValue());
+        if (address == null) {
             throw new InvalidException(value, "address is " + quote(value.getValue()) + ", expected an IP address");
         }
+        return NetUtil.toAddressString(address);
     }
 
     private static long parseMaximum(Limit.Kind kind, ScalarEvent value) throws InvalidException {

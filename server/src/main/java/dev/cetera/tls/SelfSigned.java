@@ -1,10 +1,10 @@
 package dev.cetera.tls;
 
 import dev.cetera.config.Config;
+import dev.cetera.endpoint.Hosts;
 import dev.cetera.x509.Pem;
 import java.io.IOException;
 import java.math.BigInteger;
-import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -97,7 +97,8 @@ public final class SelfSigned {
             throws IOException, GeneralSecurityException, OperatorCreationException {
         var names = new ArrayList<GeneralName>();
         for (var host : hosts) {
-            names.add(new GeneralName(isAddress(host) ? GeneralName.iPAddress : GeneralName.dNSName, host));
+            names.add(new GeneralName(
+                    Hosts.parseAddress(host) != null ? GeneralName.iPAddress : GeneralName.dNSName, host));
         }
         var now = Instant.now();
         var subject = new X500Name("O=etcd");
@@ -120,14 +121,6 @@ public final class SelfSigned {
         return new JcaX509CertificateConverter()
                 .getCertificate(builder.build(signer))
                 .getEncoded();
-    }
-
-    private static boolean isAddress(String host) {
-        try {
-            return !host.isEmpty() && InetAddress.ofLiteral(host) != null;
-        } catch (IllegalArgumentException e) {
-            return false;
-        }
     }
 
     /// Encodes the private key in SEC 1 format, which Go reads and writes.

@@ -122,6 +122,8 @@ final class CommandLineTest {
                 "--listen-client-urls=http://127.0.0.1:1 | --advertise-client-urls is required when "
                         + "--listen-client-urls is set explicitly",
                 "--listen-peer-urls=http://example.com:33679 | expected IP in URL for binding (http://example.com:33679)",
+                "--listen-peer-urls=http://0:33679 | expected IP in URL for binding (http://0:33679)",
+                "--listen-metrics-urls=http://127.0.0.010:1 | expected IP in URL for binding (http://127.0.0.010:1)",
                 "--heartbeat-interval=0 | --heartbeat-interval must be >0 (set to 0ms)",
                 "--election-timeout=0 | --election-timeout must be >0 (set to 0ms)",
                 "--heartbeat-interval=500 | --election-timeout[1000ms] should be at least as 5 times as "

@@ -60,6 +60,7 @@ class LimitsFileTest {
             limits:;- prefix: a;  max-keys: 1K                    | line 3: max-keys is "1K", expected a whole number
             limits:;- prefix: a;  max-bytes: 2 litres             | line 3: max-bytes is "2 litres", expected a size
             limits:;- user: a;  max-bytes: 1                      | line 3: max-bytes applies only to a prefix
+            limits:;- address: 10.1;  writes-per-second: 1        | line 2: address is "10.1", expected an IP
             limits:;- address: localhost;  writes-per-second: 1   | line 2: address is "localhost", expected an IP
             limits:;- {prefix: a, max-keys: 1};- {prefix: a, max-keys: 2} | line 3: an earlier entry
             limits:;- prefix: a;   max-keys: 1                    | line 3: mapping values are not allowed

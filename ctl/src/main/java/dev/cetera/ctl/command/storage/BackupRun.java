@@ -153,7 +153,8 @@ final class BackupRun {
                 flag + ": expected host:port");
         var host = matcher.group(1);
         try {
-            var server = new MetricsServer(Hosts.listenAddress(host, matcher.group(2)), metrics);
+            var address = Hosts.listenAddress(host.replaceFirst("^\\[(.+)]$", "$1"), matcher.group(2));
+            var server = new MetricsServer(address, metrics);
             session.onClose(server::close);
             session.log("serving metrics at http://" + host + ":" + server.port() + "/metrics");
         } catch (IOException e) {
