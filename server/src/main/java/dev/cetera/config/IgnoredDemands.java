@@ -42,7 +42,7 @@ final class IgnoredDemands {
         var sections = String.join(".", path.subList(0, path.size() - 1));
         if (sections.isEmpty() || TLS_SECTION.matcher(sections).find()) {
             var name = "the key " + GoStrconv.quote(String.join(".", path));
-            add(sections, path.getLast(), value, name, "it is misplaced, misspelled or repeated in " + file);
+            add(sections, path.getLast(), value, name, "of a misplaced, misspelled or repeated key in " + file);
         }
     }
 
