@@ -37,11 +37,14 @@ final class EarlyElection {
     /// Returns whether this member ranks above a pre-candidate, and then campaigns without further delay. Otherwise
     /// it yields until its election timeout.
     boolean contests(Message.VoteRequest request) {
-        boolean hasEqualLog = request.lastTerm() == log.lastTerm() && request.lastIndex() == log.lastIndex();
-        boolean ranksHigher =
-                hasEqualLog ? self > request.from() : !log.isUpToDate(request.lastTerm(), request.lastIndex());
-        hasYielded |= !ranksHigher;
+        hasYielded |= !ranksAbove(self, log, request);
         delayTicks = 0;
         return !hasYielded;
+    }
+
+    /// Returns whether the member `self` ranks above the sender of a request.
+    static boolean ranksAbove(long self, Log log, Message.VoteRequest request) {
+        boolean hasEqualLog = request.lastTerm() == log.lastTerm() && request.lastIndex() == log.lastIndex();
+        return hasEqualLog ? self > request.from() : !log.isUpToDate(request.lastTerm(), request.lastIndex());
     }
 }

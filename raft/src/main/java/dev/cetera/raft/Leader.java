@@ -63,6 +63,12 @@ final class Leader implements RoleState {
     /// The last index at that check, if a quorum of peers was then ahead of this member's disk.
     private long laggingIndexAtCheck = Long.MAX_VALUE;
 
+    /// The quorum checks, up to two, since a sync of this member last took half an election timeout.
+    private int checksSinceSlowSync = 2;
+
+    /// The quorum checks that have failed in a row.
+    private int silentChecks;
+
     enum TickResult {
         REMAIN_LEADER,
         STEP_DOWN
@@ -463,6 +469,9 @@ final class Leader implements RoleState {
         if (stepDownIndex != 0 && ++stepDownElapsed >= config.electionTicks()) {
             stepDownIndex = 0;
         }
+        if (writeTracker.syncTicks() >= config.electionTicks() / 2) {
+            checksSinceSlowSync = 0;
+        }
         if (++quorumCheckElapsed >= config.electionTicks()) {
             quorumCheckElapsed = 0;
             if (config.checkQuorum() && !checkQuorumAndDisk()) {
@@ -479,6 +488,8 @@ final class Leader implements RoleState {
     /// Returns whether a quorum has been active since the last check and the local disk has not stalled for that
     /// whole period. A leader with a stalled disk steps down only if its peers have meanwhile synced its log:
     /// if all disks are slow, an election would take longer than the sync. Resets the activity flags.
+    ///
+    /// An etcd follower is silent while it syncs. If this member's syncs are slow too, it waits for such a sync.
     private boolean checkQuorumAndDisk() {
         long peerMatch = peerQuorumMatch();
         boolean diskStalled =
@@ -493,7 +504,10 @@ final class Leader implements RoleState {
         for (var progress : peers) {
             progress.active = false;
         }
-        return voteResult == Quorum.VoteResult.WON && !diskStalled;
+        int allowedSilentChecks = checksSinceSlowSync < 2 ? CampaignDelay.MAX_SYNC_TIMEOUTS - 1 : 0;
+        checksSinceSlowSync = Math.min(checksSinceSlowSync + 1, 2);
+        silentChecks = voteResult == Quorum.VoteResult.WON ? 0 : silentChecks + 1;
+        return silentChecks <= allowedSilentChecks && !diskStalled;
     }
 
     // Sending

@@ -47,6 +47,11 @@ public final class Raft {
     /// Ticks for which the campaign that is due has been delayed.
     private int campaignDelayTicks;
 
+    private final CampaignDelay campaignDelay;
+
+    /// See [#setLeaderPausesInSyncs].
+    private boolean leaderPausesInSyncs = true;
+
     /// Set from [#forgetLeader] until the election timer is reset.
     private @Nullable EarlyElection earlyElection;
 
@@ -91,6 +96,7 @@ public final class Raft {
                 new WriteTracker(new HardState(hardState.term(), hardState.vote(), log.committed()), log.lastIndex());
         outbox = new Outbox(config.id());
         logReceiver = new LogReceiver(config.id(), log, writeTracker, outbox);
+        campaignDelay = new CampaignDelay(config.electionTicks());
         applyQueue = new ApplyQueue(log, outbox, config.maxMessageBytes());
         resetElectionTimeout();
     }
@@ -99,13 +105,19 @@ public final class Raft {
 
     /// Advances the logical clock by one tick.
     public void tick() {
+        writeTracker.tick();
         switch (state) {
             case Leader leader -> {
                 if (leader.tick() == Leader.TickResult.STEP_DOWN) {
                     becomeFollower(term, 0);
                 }
             }
+            // The timer stands, because the election cannot go on before this member's request or reply is sent.
+            case Follower _, Candidate _ when isSyncingVote() -> campaignDelay.onVoteTick();
             case Follower _, Candidate _ -> {
+                if (leaderPausesInSyncs && leader() != 0 && writeTracker.syncTicks() > 0) {
+                    campaignDelay.onWriteTick();
+                }
                 electionElapsed = Math.min(electionElapsed + 1, electionTimeout);
                 if (electionElapsed < electionTimeout) {
                     campaignDelayTicks = 0;
@@ -120,10 +132,22 @@ public final class Raft {
         }
     }
 
-    /// Lets other members campaign first while evicted entries are unapplied, because this member would serve no
-    /// request as the leader until it has applied them. The delay is bounded: the others may lack entries.
+    /// Returns whether this member takes part in an election with a vote that is not durable yet.
+    private boolean isSyncingVote() {
+        return vote != 0 && leader() == 0 && !writeTracker.isDurable(term, vote);
+    }
+
+    /// Waits for the [CampaignDelay]. Also lets other members campaign first while evicted entries are unapplied,
+    /// because this member would serve no request as the leader until it has applied them. That delay is bounded
+    /// too: the others may lack entries.
     private boolean delaysCampaign() {
-        return log.applying() < log.evicted() && campaignDelayTicks++ < BACKLOG_DELAY_TIMEOUTS * config.electionTicks();
+        int backlogTicks = log.applying() < log.evicted() ? BACKLOG_DELAY_TIMEOUTS * config.electionTicks() : 0;
+        boolean awaitsVotes = state instanceof Candidate candidate && candidate.voteKind() == VoteKind.VOTE;
+        if (campaignDelayTicks >= backlogTicks + campaignDelay.ticks(awaitsVotes)) {
+            return false;
+        }
+        campaignDelayTicks++;
+        return true;
     }
 
     private void resetElectionTimeout() {
@@ -155,6 +179,12 @@ public final class Raft {
     }
 
     private void dispatch(Message message) {
+        if (isPreVoteDuringSync(message)) {
+            return;
+        }
+        if (message instanceof Message.VoteReply reply && isLateVote(reply)) {
+            campaignDelay.onLateVote();
+        }
         boolean termless = message instanceof Message.Propose || message instanceof Message.ReadIndex;
         if (!termless && message.term() < term) {
             replyToStaleTerm(message);
@@ -193,6 +223,23 @@ public final class Raft {
             case Message.TimeoutNow _ -> handleTimeoutNow();
             case Message.Health _ -> {}
         }
+    }
+
+    /// A granted pre-vote would overtake the election that this member's sync belongs to. A refused one would make
+    /// the sender sync the new term, and its vote would wait behind that. Only the candidate itself gets a reply,
+    /// since it has given that election up.
+    private boolean isPreVoteDuringSync(Message message) {
+        return message instanceof Message.VoteRequest request
+                && request.campaign() == Campaign.PRE_VOTE
+                && request.from() != vote
+                && isSyncingVote();
+    }
+
+    /// Returns whether a reply is for an election that this member has given up for its next campaign.
+    private boolean isLateVote(Message.VoteReply reply) {
+        return reply.kind() == VoteKind.VOTE
+                && state instanceof Candidate candidate
+                && (reply.term() < term || candidate.voteKind() == VoteKind.PRE_VOTE);
     }
 
     /// Replies to a stale leader or pre-candidate with the current term, so that it steps down. With PreVote or
@@ -236,6 +283,7 @@ public final class Raft {
         if (newTerm != term) {
             term = newTerm;
             vote = 0;
+            campaignDelay.onNewElection();
         }
         state = new Follower(leader);
         resetElectionTimeout();
@@ -244,6 +292,7 @@ public final class Raft {
     /// Records `sender` as the leader of the current term and resets the election timer.
     private void followLeader(long sender) {
         forgottenLeaderTerm = -1;
+        campaignDelay.onLeader();
         switch (state) {
             case Follower(long leader) when leader == sender -> electionElapsed = 0;
             case Follower(long leader) when leader == 0 -> becomeFollower(term, sender);
@@ -279,7 +328,13 @@ public final class Raft {
         }
     }
 
-    /// Returns whether this member is due to campaign. That lasts only if it cannot.
+    /// Tells whether the leader may be etcd, which sends no heartbeat while it syncs. This member then does not count
+    /// the time of its own slow syncs as the leader's silence. That is the default.
+    public void setLeaderPausesInSyncs(boolean pauses) {
+        leaderPausesInSyncs = pauses;
+    }
+
+    /// Returns whether this member's election timeout has passed. That lasts only if it cannot campaign, or waits to.
     public boolean hasElectionTimedOut() {
         return !(state instanceof Leader) && electionElapsed >= electionTimeout;
     }
@@ -344,6 +399,7 @@ public final class Raft {
     private void startElection(Campaign campaign) {
         if (canCampaign()) {
             resetElectionTimeout();
+            campaignDelay.onNewElection();
             requestVotes(campaign);
         }
     }
@@ -384,6 +440,7 @@ public final class Raft {
                 if (candidate.campaign == Campaign.PRE_VOTE) {
                     startElection(Campaign.ELECTION);
                 } else {
+                    campaignDelay.onLeader();
                     state = new Leader(config, term, log, writeTracker, outbox, members);
                 }
             }
@@ -403,11 +460,18 @@ public final class Raft {
         boolean granted = canVote && log.isUpToDate(request.lastTerm(), request.lastIndex());
         long replyTerm = granted ? request.term() : term;
         if (preVote) {
-            outbox.send(new Message.VoteReply(request.from(), config.id(), replyTerm, VoteKind.PRE_VOTE, granted));
+            var reply = new Message.VoteReply(request.from(), config.id(), replyTerm, VoteKind.PRE_VOTE, granted);
+            if (isSyncingVote()) {
+                outbox.sendWhenDurable(reply); // behind the vote, which shows the candidate that it was too early
+            } else {
+                outbox.send(reply);
+            }
         } else {
             if (granted) {
                 vote = request.from();
                 electionElapsed = 0;
+            } else if (vote == config.id() && !EarlyElection.ranksAbove(config.id(), log, request)) {
+                campaignDelay.yieldToRival();
             }
             outbox.sendWhenDurable(
                     new Message.VoteReply(request.from(), config.id(), replyTerm, VoteKind.VOTE, granted));

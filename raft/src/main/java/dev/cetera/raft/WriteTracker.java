@@ -41,6 +41,14 @@ final class WriteTracker {
 
     private HardState hardState;
 
+    /// The sequence number of the last write that changed the term or the vote.
+    private long voteSequence;
+
+    /// The oldest outstanding write at the last tick, or 0, and the further ticks for which it has been that.
+    private long oldestAtTick;
+
+    private int syncTicks;
+
     WriteTracker(HardState hardState, long lastIndex) {
         this.hardState = hardState;
         durableCommit = hardState.commit();
@@ -85,6 +93,22 @@ final class WriteTracker {
         return oldest == null ? nextSequence() : oldest.sequence;
     }
 
+    /// Advances the clock by which [#syncTicks] is measured.
+    void tick() {
+        long oldest = isIdle() ? 0 : oldestOutstandingSequence();
+        syncTicks = oldest != 0 && oldest == oldestAtTick ? Math.min(syncTicks, Integer.MAX_VALUE - 1) + 1 : 0;
+        oldestAtTick = oldest;
+    }
+
+    /// Returns the whole ticks that the write in progress has taken, which is 0 on a healthy disk.
+    int syncTicks() {
+        return syncTicks;
+    }
+
+    boolean isDurable(long term, long vote) {
+        return hardState.term() == term && hardState.vote() == vote && voteSequence < oldestOutstandingSequence();
+    }
+
     boolean isIdle() {
         return outstanding.isEmpty();
     }
@@ -109,6 +133,9 @@ final class WriteTracker {
         lastIssuedSequence++;
         outstanding.addLast(new OutstandingWrite(lastIssuedSequence, state.commit(), lastIndex));
         writtenIndex = lastIndex;
+        if (state.term() != hardState.term() || state.vote() != hardState.vote()) {
+            voteSequence = lastIssuedSequence;
+        }
         hardState = state;
         return new Persisted(state.term(), lastIndex, lastIssuedSequence);
     }

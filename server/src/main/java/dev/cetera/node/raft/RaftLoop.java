@@ -273,6 +273,8 @@ public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
         switch (input) {
             case Input.Tick(int tickCount, var onProcessed) -> {
                 onProcessed.run();
+                // Only a member of Cetera accepts a fence.
+                raft.setLeaderPausesInSyncs(!failover.canFence(raft.status().leader()));
                 int ticks = waitsForLeader(raft.status()) ? tickCount : 1;
                 for (int i = 0; i < ticks && (i == 0 || waitsForLeader(raft.status())); i++) {
                     raft.tick();
