@@ -25,7 +25,7 @@ public final class FailoverCluster implements AutoCloseable {
     private final Network network = new Network(() -> Thread.ofPlatform().daemon());
 
     private final Cluster cluster;
-    private @Nullable SyncDelay tracer;
+    private final List<SyncDelay> tracers = new ArrayList<>();
     private @Nullable Member paused;
 
     /// The members that a rolling restart has yet to stop.
@@ -103,13 +103,19 @@ public final class FailoverCluster implements AutoCloseable {
     public void inject(MemberFault fault, Member victim) throws IOException, InterruptedException {
         switch (fault) {
             case LEADER_KILLED -> victim.kill();
+            case LEADER_KILLED_ON_SLOW_DISKS -> {
+                for (var follower : cluster.membersExcept(victim)) {
+                    tracers.add(SyncDelay.start(cluster, follower, Duration.ofMillis(1150)));
+                }
+                victim.kill();
+            }
             case LEADER_STOPPED -> victim.terminate();
             case FOLLOWER_LINK_CUT -> cut(victim, cluster.leader());
             case LEADER_HOST_LOST, FOLLOWER_ISOLATED, LEADER_ISOLATED -> setPeerLinks(victim, Conditions.SILENT);
-            case FOLLOWER_DISK_HUNG, LEADER_DISK_HUNG -> tracer = SyncDelay.start(cluster, victim, SyncDelay.HANG);
+            case FOLLOWER_DISK_HUNG, LEADER_DISK_HUNG -> tracers.add(SyncDelay.start(cluster, victim, SyncDelay.HANG));
             case FOLLOWER_DISK_SLOW, LEADER_DISK_SLOW ->
-                tracer = SyncDelay.start(cluster, victim, Duration.ofMillis(400));
-            case LEADER_BACKEND_HUNG -> tracer = SyncDelay.start(cluster, victim, SyncDelay.HANG, "member/snap/db");
+                tracers.add(SyncDelay.start(cluster, victim, Duration.ofMillis(400)));
+            case LEADER_BACKEND_HUNG -> tracers.add(SyncDelay.start(cluster, victim, SyncDelay.HANG, "member/snap/db"));
             case FOLLOWER_LINK_SLOW ->
                 setPeerLinks(
                         victim, Conditions.HEALTHY.withDelay(200_000_000, 0).withRate(100_000));
@@ -167,10 +173,8 @@ public final class FailoverCluster implements AutoCloseable {
 
     /// Ends a delay of syncs, for which the exit of a killed member also waits.
     public void stopTracer() {
-        if (tracer != null) {
-            tracer.close();
-            tracer = null;
-        }
+        tracers.forEach(SyncDelay::close);
+        tracers.clear();
     }
 
     @Override

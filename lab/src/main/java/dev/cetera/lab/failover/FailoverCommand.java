@@ -11,6 +11,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -26,8 +27,13 @@ public final class FailoverCommand implements Callable<Integer> {
     @Mixin
     private ServerOptions servers = new ServerOptions();
 
-    @Option(names = "--faults", split = ",", description = "Of: ${COMPLETION-CANDIDATES} (default: the first ten).")
-    private MemberFault[] faults = EnumSet.range(MemberFault.LEADER_KILLED, MemberFault.LEADER_DISK_SLOW)
+    @Option(
+            names = "--faults",
+            split = ",",
+            description = "Of: ${COMPLETION-CANDIDATES} (default: the first ten, and the last).")
+    private MemberFault[] faults = Stream.concat(
+                    EnumSet.range(MemberFault.LEADER_KILLED, MemberFault.LEADER_DISK_SLOW).stream(),
+                    Stream.of(MemberFault.LEADER_KILLED_ON_SLOW_DISKS))
             .toArray(MemberFault[]::new);
 
     @Option(names = "--runs", description = "Runs of each fault (default: ${DEFAULT-VALUE}).")

@@ -1,5 +1,8 @@
 package dev.cetera.lab.failover;
 
+import java.util.EnumSet;
+import java.util.List;
+
 /// A fault that starts at one member, the victim.
 public enum MemberFault {
     LEADER_KILLED,
@@ -25,7 +28,12 @@ public enum MemberFault {
     /// No member reaches another.
     QUORUM_LOST,
     /// The leader gets SIGTERM. Once it is back, each other member is restarted in turn.
-    ROLLING_RESTART;
+    ROLLING_RESTART,
+    /// Each sync of the followers takes 1.15 s, which is more than the election timeout, and the leader is killed.
+    LEADER_KILLED_ON_SLOW_DISKS;
+
+    /// The faults of the [Scenarios]. The last has none: most calls then time out on both sides.
+    static final List<MemberFault> OF_SCENARIOS = List.copyOf(EnumSet.range(LEADER_KILLED, ROLLING_RESTART));
 
     boolean needsPeer() {
         return !hitsLeader() || this == LEADER_HOST_LOST || this == LEADER_ISOLATED;

@@ -20,7 +20,7 @@ final class Scenarios {
                     List.of(Variant.values()),
                     List.of(Auth.values()),
                     List.of(Tokens.values()),
-                    List.of(MemberFault.values()),
+                    MemberFault.OF_SCENARIOS,
                     List.of(Length.values()))
             .stream()
             .map(values -> new Scenario(
@@ -56,7 +56,7 @@ final class Scenarios {
         var candidates = new ArrayList<>(ALL);
         Collections.shuffle(candidates, new Random(0));
         while (!missing.isEmpty()) {
-            for (var fault : MemberFault.values()) {
+            for (var fault : MemberFault.OF_SCENARIOS) {
                 var best = candidates.stream()
                         .filter(scenario -> scenario.fault() == fault)
                         .min(preference)

@@ -32,7 +32,7 @@ class ScenariosTest {
                                 Variant.values(),
                                 Auth.values(),
                                 Tokens.values(),
-                                MemberFault.values(),
+                                MemberFault.OF_SCENARIOS.toArray(),
                                 Length.values(),
                                 Route.ClientKind.values(),
                                 Route.PathKind.values())
@@ -42,7 +42,7 @@ class ScenariosTest {
 
     @Test
     void setHasTheSmallestPossibleSize() {
-        assertThat(Scenarios.COVERING_SET).hasSize(MemberFault.values().length * Auth.values().length);
+        assertThat(Scenarios.COVERING_SET).hasSize(MemberFault.OF_SCENARIOS.size() * Auth.values().length);
     }
 
     @Test
