@@ -164,19 +164,25 @@ public final class Bootstrap {
         makeWritable(disk, config.dataDir(), "cannot access data directory: ");
         makeWritable(disk, config.memberDir(), "cannot access member directory: ");
         makeWritable(disk, config.snapDir(), "create snapshot directory error: ");
+        try {
+            syncAncestors(disk, config.snapDir()); // once for all three, because a sync can take seconds
+        } catch (IOException e) {
+            throw new StartException("cannot access data directory: " + IoErrors.describe(e), e);
+        }
         var dedicatedWalDir = config.walDir();
         var parent = dedicatedWalDir == null
                 ? null
                 : dedicatedWalDir.toAbsolutePath().getParent();
         if (parent != null) {
-            createDurably(disk, parent);
+            disk.createDirectories(parent);
+            syncAncestors(disk, parent);
         }
     }
 
     private static void makeWritable(Disk disk, Path dir, String errorPrefix) throws StartException {
         try {
             DirPermissionCheck.warnIfAccessible(disk, dir);
-            createDurably(disk, dir);
+            disk.createDirectories(dir);
             var probe = dir.resolve(".touch");
             disk.open(probe, OpenMode.CREATE).close();
             disk.delete(probe);
@@ -185,12 +191,11 @@ public final class Bootstrap {
         }
     }
 
-    /// Creates a directory and syncs its ancestors, because losing a directory entry in a power failure loses every
+    /// Syncs the ancestors of a directory, because losing a directory entry in a power failure loses every
     /// file below it. Existing directories are synced too, since an earlier start may have been killed between
     /// creating and syncing them. Stops at the first unwritable ancestor: this member created no entry there, and a
     /// read-only file system rejects the sync.
-    private static void createDurably(Disk disk, Path dir) throws IOException {
-        disk.createDirectories(dir);
+    private static void syncAncestors(Disk disk, Path dir) throws IOException {
         var parent = dir.toAbsolutePath().getParent();
         while (parent != null && disk.isWritable(parent)) {
             try {

@@ -12,6 +12,7 @@ import dev.cetera.cluster.Members;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
+import dev.cetera.disk.ForwardingDisk;
 import dev.cetera.disk.LockedException;
 import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.logs.LogLines;
@@ -44,6 +45,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class BootstrapTest {
@@ -72,6 +75,23 @@ class BootstrapTest {
     }
 
     // Bootstrap
+
+    /// On a throttled disk, each sync delays the first election by a second.
+    @Test
+    void aRestartSyncsEachDirectoryAboveItsFilesOnce() throws Exception {
+        var synced = new ArrayList<Path>();
+        var disk = new ForwardingDisk(diskWithSnapshots()) {
+            @Override
+            public void syncDirectory(Path directory) throws IOException {
+                synced.add(directory);
+                super.syncDirectory(directory);
+            }
+        };
+        Bootstrap.prepareDirectories(disk, Settings.DEFAULTS.config());
+        assertThat(synced)
+                .containsExactlyElementsOf(Stream.iterate(SNAP_DIR.getParent(), Objects::nonNull, Path::getParent)
+                        .toList());
+    }
 
     @Test
     void bootstrapResumesAfterCrashAtAnyDiskOperation() throws Exception {
