@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Examines a cluster and returns its findings, the most severe first, without printing anything. Stateless: each call
@@ -122,6 +123,15 @@ public final class Doctor {
             return !member.hasV2Keys() && !member.hasV2Auth();
         } catch (IOException _) {
             return false;
+        }
+    }
+
+    /// Returns the cluster version in the files of a stopped member, if they can be read.
+    public static Optional<Version> clusterVersion(DataDirectory directory) {
+        try {
+            return Optional.ofNullable(StoppedMember.read(directory, null).clusterVersion());
+        } catch (IOException _) {
+            return Optional.empty();
         }
     }
 }

@@ -42,10 +42,15 @@ public record ClusterHealth(
 
     /// Returns an endpoint at which a voter serves. There is one only while a quorum works.
     public Optional<Endpoint> servingVoter() {
+        return servingVoters().stream().findFirst();
+    }
+
+    /// Returns all endpoints at which a voter serves.
+    public List<Endpoint> servingVoters() {
         return endpoints.stream()
                 .filter(endpoint -> endpoint.serves() && !endpoint.isOutside(clusterId))
                 .filter(endpoint -> voters().stream().anyMatch(voter -> voter.getID() == endpoint.memberId()))
-                .findFirst();
+                .toList();
     }
 
     /// Returns the best response that carries a member's ID.

@@ -24,14 +24,14 @@ public record Endpoint(
         SERVING,
         /// A Cetera member whose data differs from that of the majority.
         DIVERGED,
-        /// It has a leader, but the read failed.
+        /// It responds, but the read or the login failed, as without a quorum.
         FAILING,
         NO_LEADER,
         /// The caller is no user, or lacks a permission.
         DENIED,
-        /// A connection failed in a way that the caller's TLS settings may have caused.
+        /// It has refused the caller's TLS settings, or the caller its certificate.
         REJECTED,
-        /// Nothing listens or responds.
+        /// No response has arrived, which shows nothing about the member or its cluster.
         SILENT
     }
 

@@ -84,10 +84,8 @@ public final class HealthQuery {
         var probe = client.probe(url);
         var member = probe.state();
         if (member == null) {
-            boolean isSilent = ConnectionDiagnosis.isSilence(probe.failure())
-                    || probe.failure().endsWith(RpcException.DEADLINE_EXCEEDED);
-            return new Endpoint(
-                    url, isSilent ? State.SILENT : State.REJECTED, probe.failure(), 0, 0, 0, null, List.of());
+            var state = ConnectionDiagnosis.showsTlsFailure(url, probe.failure()) ? State.REJECTED : State.SILENT;
+            return new Endpoint(url, state, probe.failure(), 0, 0, 0, null, List.of());
         }
         var status = member.status();
         var header = status == null
@@ -119,13 +117,9 @@ public final class HealthQuery {
     }
 
     private Endpoint denied(MemberState member, ResponseHeader header, String failure) {
-        return endpoint(
-                member,
-                header,
-                State.DENIED,
-                client.loginFailure().isEmpty()
-                        ? failure + "; log in as a user with the root role"
-                        : "cannot log in: " + client.loginFailure());
+        return client.loginFailure().isEmpty()
+                ? endpoint(member, header, State.DENIED, failure + "; log in as a user with the root role")
+                : endpoint(member, header, State.FAILING, "cannot log in: " + client.loginFailure());
     }
 
     private static Endpoint endpoint(MemberState member, ResponseHeader header, State state, String failure) {

@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -91,10 +90,10 @@ public final class ConnectionDiagnosis {
         return List.copyOf(results);
     }
 
-    /// Returns whether a diagnosis shows only that nothing responds, and so no fault of the caller's TLS settings.
-    public static boolean isSilence(String diagnosis) {
-        return Stream.of(ConnectFailures.REFUSED, ConnectFailures.NO_RESPONSE, NO_RESPONSE_MESSAGE)
-                .anyMatch(diagnosis::endsWith);
+    /// Returns whether the diagnosis of an endpoint names TLS as the only cause. The opposite proves nothing.
+    public static boolean showsTlsFailure(String endpoint, String diagnosis) {
+        var problem = diagnosis.replace(endpoint, "");
+        return !problem.contains(STARTING) && (problem.contains("TLS") || problem.contains("certificate"));
     }
 
     private boolean usesTls() {
@@ -103,13 +102,23 @@ public final class ConnectionDiagnosis {
                 : endpointAddress.secure();
     }
 
+    /// Examines the first address of the host that accepts a connection, as the transport would use that one.
     private Optional<String> diagnose() {
-        InetSocketAddress address;
+        var problem = Optional.of(ConnectFailures.NO_SUCH_HOST);
         try {
-            address = new InetSocketAddress(Hosts.addresses(endpointAddress.host())[0], endpointAddress.port());
+            for (var host : Hosts.addresses(endpointAddress.host())) {
+                problem = diagnose(new InetSocketAddress(host, endpointAddress.port()));
+                if (!problem.equals(Optional.of(ConnectFailures.REFUSED))) {
+                    break;
+                }
+            }
         } catch (UnknownHostException _) {
-            return Optional.of(ConnectFailures.NO_SUCH_HOST);
+            // There is no address.
         }
+        return problem;
+    }
+
+    private Optional<String> diagnose(InetSocketAddress address) {
         try (var socket = new Socket()) {
             try {
                 socket.connect(address, TIMEOUT_MILLIS);

@@ -16,6 +16,8 @@ public enum ExitCode {
     DOCTOR_WARNING(10),
     /// `cluster doctor` has found something unsafe.
     DOCTOR_UNSAFE(11),
+    /// A `service` command has changed a unit, and its member does not run.
+    MEMBER_DOWN(12),
     BAD_ARGUMENTS(128),
     /// Standard output is closed. Shells report the same code for a process killed by SIGPIPE.
     BROKEN_PIPE(141);

@@ -1,10 +1,13 @@
 package dev.cetera.ctl.systemd;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -22,6 +25,7 @@ public record DropIn(DropInDirectory directory) {
     private static final String DISABLED_NAME = NAME + ".disabled";
     private static final Path TEMPLATE = Path.of("/usr/share/cetera", NAME);
     private static final Pattern MOUNT = Pattern.compile("(?m)^(BindReadOnlyPaths=-?" + FORWARDER + ":)([^\\s:]+)");
+    private static final Pattern BIND_SETTING = Pattern.compile("(?m)^\\h*Bind(ReadOnly)?Paths\\h*=(.*)");
 
     /// Excludes what a unit file would have to quote.
     private static final Pattern PLAIN_PATH = Pattern.compile("[^\\s\\p{Cc}:%\"'\\\\]+");
@@ -38,12 +42,38 @@ public record DropIn(DropInDirectory directory) {
     }
 
     /// Returns the program that the forwarder covers at the unit's next start.
-    public static Optional<Path> coveredProgram(UnitState state) {
-        return state.words("BindReadOnlyPaths").stream()
+    public static Optional<Path> coveredProgram(UnitState state) throws IOException {
+        return readOnlyMounts(state).stream()
                 .map(mount -> List.of(mount.replaceFirst("^-", "").split(":", -1)))
                 .filter(mount -> mount.size() > 1 && mount.getFirst().equals(FORWARDER))
                 .map(mount -> Path.of(mount.get(1)))
                 .findFirst();
+    }
+
+    /// Before systemd 242, `systemctl` cannot print the property, so the loaded drop-ins are read in their order.
+    private static List<String> readOnlyMounts(UnitState state) throws IOException {
+        var printed = state.words("BindReadOnlyPaths");
+        if (!printed.equals(List.of("[unprintable]"))) {
+            return printed;
+        }
+        var mounts = new ArrayList<String>();
+        for (var file : state.dropIns()) {
+            var setting = BIND_SETTING.matcher(Files.exists(file) ? Files.readString(file, ISO_8859_1) : "");
+            while (setting.find()) {
+                var value = setting.group(2).strip();
+                if (value.isEmpty()) {
+                    mounts.clear(); // either setting resets both
+                } else if (setting.group(1) != null) {
+                    mounts.addAll(List.of(value.split("\\s+", -1)));
+                }
+            }
+        }
+        return mounts;
+    }
+
+    /// Returns whether the drop-in can name a path.
+    public static boolean canCover(Path program) {
+        return PLAIN_PATH.matcher(program.toString()).matches();
     }
 
     /// Returns the commands that run before the unit's start, except that of the drop-in.
@@ -60,7 +90,7 @@ public record DropIn(DropInDirectory directory) {
                     ExitCode.ERROR,
                     FORWARDER + " or " + TEMPLATE + " is missing; install Cetera's Debian package or RPM");
         }
-        if (!PLAIN_PATH.matcher(program.toString()).matches()) {
+        if (!canCover(program)) {
             throw new CommandException(
                     ExitCode.ERROR,
                     "the drop-in cannot cover a path with a blank, a quote, ':', '%' or '\\': " + program);

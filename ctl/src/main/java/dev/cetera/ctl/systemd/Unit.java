@@ -60,6 +60,33 @@ public record Unit(String id) {
         return running.stream().sorted().toList();
     }
 
+    /// Returns the paths of the mounts that this unit needs, and that may be missing while it is stopped.
+    public List<String> volatileMounts() throws CommandException, InterruptedException {
+        var paths = new ArrayList<String>();
+        for (var name : state().requiredMounts()) {
+            var mount = new Unit(name).state();
+            if (!mount.staysMounted() && !List.of("", "/").contains(mount.text("Where"))) {
+                paths.add(mount.text("Where"));
+            }
+        }
+        return paths;
+    }
+
+    /// Mounts a path, and keeps it needed by a transient unit that ends with this process, also after a crash.
+    public static void holdMount(String path) throws CommandException, InterruptedException {
+        var word = path.matches("[^\\s\"'\\\\]+") ? path : '"' + path.replaceAll("[\"\\\\]", "\\\\$0") + '"';
+        var _ = Subprocess.run(List.of(
+                "systemd-run",
+                "--quiet",
+                "--no-ask-password",
+                "--description=Mounts for ceteractl service",
+                "--property=RequiresMountsFor=" + word,
+                "tail",
+                "--pid=" + ProcessHandle.current().pid(),
+                "--follow",
+                "/dev/null"));
+    }
+
     public void queueRestart() throws CommandException, InterruptedException {
         resetStartLimit();
         var _ = systemctl("restart", "--no-block", List.of(id));

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -18,17 +19,23 @@ public record UnitState(Map<String, List<String>> properties) {
     private static final List<String> DEPENDENTS =
             List.of("RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo");
 
+    /// The dependencies that systemd starts with a unit.
+    private static final List<String> REQUIREMENTS = List.of("Requires", "BindsTo", "Wants");
+
     /// The properties to request. systemd omits those that its version lacks.
     static final List<String> NAMES = Stream.of(
                     List.of("Id", "Names", "LoadState", "ActiveState", "SubState", "Job", "InvocationID", "MainPID"),
                     List.of("ControlGroup", "KillMode", "NeedDaemonReload", "DropInPaths", "BindReadOnlyPaths"),
+                    List.of("ExecStart", "Where", "StopWhenUnneeded"),
                     COMMANDS_BEFORE_START,
+                    REQUIREMENTS,
                     DEPENDENTS)
             .flatMap(List::stream)
             .toList();
 
     private static final Pattern WORD = Pattern.compile("\"((?:[^\"\\\\]|\\\\.)*)\"|(\\S+)");
     private static final Pattern ARGUMENTS = Pattern.compile("(?s)argv\\[]=(.*) ; ignore_errors=");
+    private static final Pattern EXECUTABLE = Pattern.compile("^\\{ path=(/.*?) ; argv\\[]=");
 
     static UnitState parse(String output) {
         var properties = new HashMap<String, List<String>>();
@@ -133,6 +140,30 @@ public record UnitState(Map<String, List<String>> properties) {
             }
         }
         return commands;
+    }
+
+    /// Returns the file that `ExecStart=` names, if that has an absolute path.
+    public Optional<Path> executable() {
+        return EXECUTABLE
+                .matcher(text("ExecStart"))
+                .results()
+                .map(path -> Path.of(path.group(1)))
+                .findFirst();
+    }
+
+    List<String> requiredMounts() {
+        return REQUIREMENTS.stream()
+                .flatMap(name -> words(name).stream())
+                .filter(name -> name.endsWith(".mount"))
+                .distinct()
+                .toList();
+    }
+
+    /// Returns whether a mount unit is active, and stays so while no unit needs it.
+    boolean staysMounted() {
+        return text("ActiveState").equals("active")
+                && !hasJob()
+                && !text("StopWhenUnneeded").equals("yes");
     }
 
     List<String> directDependents() {

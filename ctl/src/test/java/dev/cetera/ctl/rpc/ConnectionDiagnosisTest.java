@@ -83,6 +83,18 @@ class ConnectionDiagnosisTest {
     }
 
     @Test
+    void onlyAResponseShowsAFailureOfTls() throws Exception {
+        var response =
+                diagnoseServerReplying(BAD_REQUEST, Target.TlsMode.FOR_HTTPS).orElseThrow();
+        var none = diagnoseServerReplying(new byte[0], Target.TlsMode.FOR_HTTPS).orElseThrow();
+
+        assertThat(ConnectionDiagnosis.showsTlsFailure("url", response)).isTrue();
+        assertThat(ConnectionDiagnosis.showsTlsFailure("url", none)).isFalse();
+        assertThat(ConnectionDiagnosis.showsTlsFailure("certificates:1", "certificates:1: no such host"))
+                .isFalse();
+    }
+
+    @Test
     void emptyReplyIsDiagnosedAsAStartingMember() throws Exception {
         assertThat(diagnoseServerReplying(new byte[0], Target.TlsMode.FOR_HTTPS).orElseThrow())
                 .startsWith("the member is starting, or waits for a quorum; or the server is not a member");

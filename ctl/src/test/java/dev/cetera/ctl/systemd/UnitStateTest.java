@@ -2,8 +2,10 @@ package dev.cetera.ctl.systemd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class UnitStateTest {
     @Test
@@ -29,11 +31,24 @@ class UnitStateTest {
     }
 
     @Test
-    void onlyTheForwardersMountCoversAProgram() {
+    void onlyTheForwardersMountCoversAProgram() throws Exception {
         var mounts = "BindReadOnlyPaths=/a:/b:rbind -/usr/lib/cetera/lib/etcd-forwarder:/opt/etcd:rbind\n";
 
         assertThat(DropIn.coveredProgram(UnitState.parse(mounts))).contains(Path.of("/opt/etcd"));
         assertThat(DropIn.coveredProgram(UnitState.parse("BindReadOnlyPaths=/a:/b:rbind\n")))
+                .isEmpty();
+    }
+
+    @Test
+    void theDropInsAreReadIfSystemctlCannotPrintTheMounts(@TempDir Path directory) throws Exception {
+        var own = Files.writeString(
+                directory.resolve("a.conf"), "BindReadOnlyPaths=-" + DropIn.FORWARDER + ":/opt/etcd\n");
+        var reset = Files.writeString(directory.resolve("b.conf"), "[Service]\n BindPaths =\n");
+        var state = "BindReadOnlyPaths=[unprintable]\nDropInPaths=%s %s\n";
+
+        assertThat(DropIn.coveredProgram(UnitState.parse(state.formatted(reset, own))))
+                .contains(Path.of("/opt/etcd"));
+        assertThat(DropIn.coveredProgram(UnitState.parse(state.formatted(own, reset))))
                 .isEmpty();
     }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.version.Version;
+import dev.cetera.version.VersionPolicy;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /// The etcd that a unit runs without the drop-in. Immutable.
@@ -55,6 +57,20 @@ record EtcdProgram(Path path, Version release) {
             throw new IOException("--version has not ended");
         }
         return new String(process.getInputStream().readAllBytes(), UTF_8);
+    }
+
+    /// Returns whether a cluster whose members all run this program gets a later version than it has.
+    boolean raises(Version cluster) {
+        return VersionPolicy.isDecided(cluster)
+                && VersionPolicy.isUpgrade(cluster.withoutPatch(), release.withoutPatch());
+    }
+
+    /// Returns the objection if this program would skip a release, which etcd does not support.
+    Optional<String> whyTooLate(Version cluster) {
+        return raises(cluster) && raises(VersionPolicy.nextMinor(cluster))
+                ? Optional.of("etcd's release " + release + " skips a release after the cluster version "
+                        + cluster.shortText() + "; install etcd " + cluster.shortText() + " at " + path)
+                : Optional.empty();
     }
 
     @Override

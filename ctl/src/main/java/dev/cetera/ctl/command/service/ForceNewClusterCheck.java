@@ -1,7 +1,5 @@
 package dev.cetera.ctl.command.service;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import dev.cetera.ctl.health.ClusterHealth;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.systemd.MemberProcess;
@@ -10,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
@@ -47,25 +44,11 @@ final class ForceNewClusterCheck {
     /// @param resolver converts a path of the process to one of the host
     static boolean isSet(List<String> arguments, Map<String, String> variables, UnaryOperator<Path> resolver)
             throws IOException {
-        var file = configFile(arguments).orElse(variables.getOrDefault("ETCD_CONFIG_FILE", ""));
-        if (!file.isEmpty()) {
-            return KEY.matcher(Files.readString(resolver.apply(Path.of(file)), ISO_8859_1))
-                    .find();
+        var file = new MemberSettings(arguments, variables, resolver).configFile();
+        if (file.isPresent()) {
+            return KEY.matcher(file.get()).find();
         }
         return arguments.stream().anyMatch(FLAG.asMatchPredicate())
                 || variables.getOrDefault("ETCD_FORCE_NEW_CLUSTER", "").matches(TRUE);
-    }
-
-    private static Optional<String> configFile(List<String> arguments) {
-        Optional<String> file = Optional.empty();
-        for (int i = 0; i < arguments.size(); i++) {
-            var argument = arguments.get(i);
-            if (argument.matches("--?config-file") && i + 1 < arguments.size()) {
-                file = Optional.of(arguments.get(i + 1));
-            } else if (argument.matches("--?config-file=.*")) {
-                file = Optional.of(argument.substring(argument.indexOf('=') + 1));
-            }
-        }
-        return file;
     }
 }

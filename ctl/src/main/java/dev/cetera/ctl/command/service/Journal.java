@@ -1,11 +1,17 @@
 package dev.cetera.ctl.command.service;
 
+import dev.cetera.ctl.doctor.DataDirectory;
 import dev.cetera.ctl.systemd.Unit;
 import dev.cetera.version.Product;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.FileVisitOption;
+import java.nio.file.Files;
 import java.time.Instant;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /// The last lines that a unit has logged, which tell why it has exited. Immutable.
 record Journal(List<String> lines) {
@@ -35,8 +41,31 @@ record Journal(List<String> lines) {
     }
 
     /// Returns whether Cetera has found no data where the unit expects it. etcd would create a cluster there.
-    boolean showsMissingData() {
+    ///
+    /// Without a known start, a refusal counts unless the directory has changed since, which shows that a later
+    /// start has found it. A start that is cut short, or that logs nothing, leaves no such proof in the journal.
+    ///
+    /// @param started the time of the last start, or null
+    static boolean showsMissingData(Unit unit, DataDirectory directory, @Nullable Instant started)
+            throws InterruptedException {
+        var lines =
+                started != null ? since(started, unit).lines() : unit.journal(lastChange(directory), MAX_RECENT_LINES);
         return lines.stream().anyMatch(line -> line.contains(Product.BOOTSTRAP_REFUSAL));
+    }
+
+    private static Instant lastChange(DataDirectory directory) {
+        var last = Instant.EPOCH;
+        for (var parent : List.of(directory.snap(), directory.wal())) {
+            try (var files = Files.walk(parent, 1, FileVisitOption.FOLLOW_LINKS)) {
+                for (var file : files.toList()) {
+                    var time = Files.getLastModifiedTime(file).toInstant();
+                    last = time.isAfter(last) && time.isBefore(Instant.now()) ? time : last;
+                }
+            } catch (IOException | UncheckedIOException _) {
+                // Then every recent refusal counts.
+            }
+        }
+        return last;
     }
 
     /// Returns the fatal errors, or else the last lines.

@@ -3,15 +3,13 @@ package dev.cetera.ctl.command.service;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import dev.cetera.api.etcdserverpb.AuthGrpc;
-import dev.cetera.api.etcdserverpb.AuthUserListRequest;
 import dev.cetera.api.etcdserverpb.Member;
-import dev.cetera.ctl.doctor.ClusterClient;
+import dev.cetera.ctl.command.service.MovePlanner.Phase;
+import dev.cetera.ctl.command.service.Switch.Program;
 import dev.cetera.ctl.doctor.FindingsPrinter;
 import dev.cetera.ctl.health.ClusterHealth;
 import dev.cetera.ctl.health.Endpoint;
 import dev.cetera.ctl.health.HealthQuery;
-import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
@@ -111,6 +109,56 @@ record Move(
         return new CommandException(ExitCode.ERROR, FindingsPrinter.escape(message));
     }
 
+    /// Returns the failure of a command that leaves the unit without a running member.
+    static CommandException memberDown(String reason) {
+        return new CommandException(ExitCode.MEMBER_DOWN, FindingsPrinter.escape("the member is down: " + reason));
+    }
+
+    /// Returns the message for a unit that cannot be handed back.
+    String needsManualSteps(String reason) {
+        return unit + " " + reason + "; follow 'Move back by hand' in " + MANUAL;
+    }
+
+    MovePlanner.Plan plan(Program target) {
+        return MovePlanner.plan(target, observe(state, process));
+    }
+
+    /// Describes the unit for the planner, with the files that it has now.
+    MovePlanner.Observation observe(UnitState now, @Nullable MemberProcess member) {
+        Program program = null;
+        if (member != null) {
+            program = member.isCetera() ? Program.CETERA : Program.ETCD;
+        }
+        return new MovePlanner.Observation(
+                program, phaseOf(now), dropIn.exists(), DropInDirectory.of(unit).has(MoveRecord.FILE_NAME));
+    }
+
+    private static Phase phaseOf(UnitState state) {
+        if (state.isStopped()) {
+            return Phase.STOPPED;
+        }
+        if (state.isStopping()) {
+            return state.isDeactivating() ? Phase.DEACTIVATING : Phase.STOP_QUEUED;
+        }
+        return state.awaitsAutomaticRestart() ? Phase.AWAITS_RESTART : Phase.ACTIVE;
+    }
+
+    /// Mounts what the stopped unit needs, until this command ends. If that fails, the check of the data decides.
+    void holdMounts() throws CommandException, InterruptedException {
+        for (var path : unit.volatileMounts()) {
+            progress.line("Mounting " + path + " for the check.");
+            try {
+                Unit.holdMount(path);
+            } catch (CommandException e) {
+                progress.line(String.valueOf(e.getMessage()));
+            }
+        }
+    }
+
+    boolean isWithoutCheck() {
+        return session.flags().isTrue("without-check");
+    }
+
     /// Returns whether to carry out the plan, and otherwise says how.
     boolean isConfirmed() {
         if (!session.flags().isTrue("yes")) {
@@ -121,7 +169,13 @@ record Move(
     }
 
     ClusterHealth check(long clusterId) throws CommandException, IOException, InterruptedException {
-        return HealthQuery.run(session.target(), session.timeout(), clusterId);
+        try {
+            return HealthQuery.run(session.target(), session.timeout(), clusterId);
+        } catch (CommandException e) {
+            throw e.exitCode() == ExitCode.BAD_CONNECTION
+                    ? new CommandException(e.exitCode(), e.getMessage() + ". Check --user and --password")
+                    : e;
+        }
     }
 
     /// Returns the first of the endpoints at which a process listens, or null if it listens nowhere yet.
@@ -154,30 +208,6 @@ record Move(
         } catch (IOException _) {
             return false;
         }
-    }
-
-    /// Fails if the caller lacks the root role. Other failures are left to the checks of the cluster.
-    void requireRootRole(Endpoint voter) throws CommandException, IOException {
-        try {
-            var _ = session.rpc()
-                    .callAt(
-                            voter.url(),
-                            AuthGrpc.getUserListMethod(),
-                            AuthUserListRequest.getDefaultInstance(),
-                            session.timeout());
-        } catch (RpcException e) {
-            if (ClusterClient.isDenied(e)) {
-                throw refusal("the command needs the root role: " + e.getMessage());
-            }
-        }
-    }
-
-    /// Waits for the lease.
-    ///
-    /// @throws RpcException if the cluster does not grant it
-    MoveLease awaitLease(Endpoint voter) throws CommandException, IOException, InterruptedException {
-        progress.line("Requesting the lease that lets one member stop at a time.");
-        return MoveLease.await(session.rpc(), voter.url(), session.timeout(), progress);
     }
 
     /// Returns the units that stop with this one, or that an interrupted move has stopped.

@@ -1,10 +1,6 @@
 package dev.cetera.ctl.command.service;
 
-import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
-import dev.cetera.api.etcdserverpb.LeaseGrpc;
-import dev.cetera.ctl.rpc.Rpc;
-import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import java.time.Duration;
 
@@ -21,46 +17,22 @@ record MoveLease(long expiry) {
 
     static final Duration TTL = Duration.ofSeconds(30);
 
+    static final LeaseGrantRequest REQUEST =
+            LeaseGrantRequest.newBuilder().setID(ID).setTTL(TTL.toSeconds()).build();
+
     /// The time that must remain when a stop begins.
     private static final Duration STOP_TIME = Duration.ofSeconds(5);
 
-    /// How long failed requests are repeated. Another move may be causing an election.
-    private static final Duration PATIENCE = Duration.ofSeconds(15);
+    private static final Duration NO_LIMIT = Duration.ofDays(365);
 
-    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+    /// Returns the lease whose request was sent at a time, by [System#nanoTime].
+    static MoveLease requestedAt(long sent) {
+        return new MoveLease(sent + TTL.toNanos());
+    }
 
-    /// Returns the same time limit for a stop that goes on without the lease.
+    /// Returns the time for a stop without the lease, which is left to systemd's pace.
     static MoveLease notGranted() {
-        return new MoveLease(System.nanoTime() + TTL.toNanos());
-    }
-
-    /// Waits for as long as another move holds the lease.
-    ///
-    /// @throws RpcException if the cluster has an alarm, or keeps failing
-    static MoveLease await(Rpc rpc, String endpoint, Duration timeout, Progress progress) throws InterruptedException {
-        var request =
-                LeaseGrantRequest.newBuilder().setID(ID).setTTL(TTL.toSeconds()).build();
-        long lastResponse = System.nanoTime();
-        while (true) {
-            long sent = System.nanoTime();
-            try {
-                var _ = rpc.callAt(endpoint, LeaseGrpc.getLeaseGrantMethod(), request, timeout);
-                return new MoveLease(sent + TTL.toNanos());
-            } catch (RpcException e) {
-                if (Refusal.LEASE_EXISTS.text().equals(e.getMessage())) {
-                    lastResponse = sent;
-                    progress.waiting("the lease of an earlier move has not expired");
-                } else if (isAlarm(e) || e.isDenied() || sent - lastResponse > PATIENCE.toNanos()) {
-                    throw e;
-                }
-            }
-            Thread.sleep(RETRY_INTERVAL);
-        }
-    }
-
-    private static boolean isAlarm(RpcException failure) {
-        return Refusal.NO_SPACE.text().equals(failure.getMessage())
-                || Refusal.CORRUPT.text().equals(failure.getMessage());
+        return new MoveLease(System.nanoTime() + NO_LIMIT.toNanos());
     }
 
     Duration remaining() {

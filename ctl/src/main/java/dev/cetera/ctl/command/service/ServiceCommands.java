@@ -8,6 +8,10 @@ import java.util.List;
 /// The `service` commands. etcdctl has none of them.
 public final class ServiceCommands {
     private static final Flag YES = Flag.bool("yes", false, "carry out the plan instead of only printing it");
+    private static final Flag WITHOUT_CHECK = Flag.bool(
+            "without-check",
+            false,
+            "stop the member without the lease and the check of the voters, which may cost the quorum");
     private static final Flag DATA_DIR =
             Flag.text("data-dir", "", "the member's data directory, if no running process shows it");
     private static final Flag WAL_DIR = Flag.text("wal-dir", "", "its WAL directory likewise, if that is separate");
@@ -29,6 +33,7 @@ public final class ServiceCommands {
                                     // A method reference would load the class at every start.
                                     session -> TakeOver.run(session),
                                     YES,
+                                    WITHOUT_CHECK,
                                     Flag.bool(
                                             "confirm-no-mounts",
                                             false,
@@ -41,6 +46,7 @@ public final class ServiceCommands {
                                     "Checks the data of a unit that was taken over, and makes it run etcd again",
                                     session -> HandBack.run(session),
                                     YES,
+                                    WITHOUT_CHECK,
                                     DATA_DIR,
                                     WAL_DIR)
                             .withDescription(DESCRIPTION),

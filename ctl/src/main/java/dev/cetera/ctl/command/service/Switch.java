@@ -27,6 +27,10 @@ final class Switch {
         Program(String text) {
             this.text = text;
         }
+
+        Program other() {
+            return this == ETCD ? CETERA : ETCD;
+        }
     }
 
     /// How a start has ended.
@@ -75,18 +79,6 @@ final class Switch {
         new Stopper(unit, progress).stop(process, lease);
     }
 
-    /// Changes the drop-in for a program, starts the unit, and awaits the result. No member of the unit serves now.
-    Outcome start(Program program) throws CommandException, IOException, InterruptedException {
-        progress.line("Starting " + program.text + ".");
-        if (program == Program.CETERA) {
-            move.dropIn().install(record.programPath());
-        } else {
-            move.dropIn().disable();
-        }
-        restart(MemberProcess.find(unit.state()).orElse(null), MoveLease.notGranted());
-        return await(program);
-    }
-
     /// Runs the doctor on the directories of the stopped member.
     ///
     /// @return why etcd must not start on them; empty if it may
@@ -124,6 +116,12 @@ final class Switch {
         }
     }
 
+    /// Returns when this command last started the unit; null if it has not.
+    @Nullable
+    Instant started() {
+        return started;
+    }
+
     Verifier verifier() {
         return verifier;
     }
@@ -157,17 +155,16 @@ final class Switch {
         var _ = process.handle().destroyForcibly();
         stop(process, MoveLease.notGranted());
         move.dropIn().install(record.programPath());
-        return Move.failure(finding + ". " + unit + " is stopped, and has the drop-in. Correct its directories or"
+        return Move.memberDown(finding + ". " + unit + " is stopped, and has the drop-in. Correct its directories or"
                 + " mounts, and repeat the command. If you have moved the data on purpose, delete "
                 + DropInDirectory.of(unit).path().resolve(MoveRecord.FILE_NAME) + " and start the unit");
     }
 
     /// Prints why the last start has failed.
-    Journal printReason(Program program) throws InterruptedException {
+    void printReason(Program program) throws InterruptedException {
         var journal = started == null ? Journal.recent(unit) : Journal.since(started, unit);
         progress.line(program.text + " has exited. From 'journalctl -u " + unit + "':");
         journal.reason().forEach(line -> progress.line("  " + line));
-        return journal;
     }
 
     /// Starts the units that have stopped with this one, and deletes the record. Without a serving member they may

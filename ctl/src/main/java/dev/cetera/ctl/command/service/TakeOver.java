@@ -1,10 +1,11 @@
 package dev.cetera.ctl.command.service;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
-import dev.cetera.ctl.command.service.Switch.Outcome;
 import dev.cetera.ctl.command.service.Switch.Program;
 import dev.cetera.ctl.doctor.ConnectionFlags;
 import dev.cetera.ctl.doctor.Doctor;
@@ -17,14 +18,11 @@ import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.systemd.DropIn;
-import dev.cetera.ctl.systemd.DropInDirectory;
 import dev.cetera.ctl.systemd.MemberProcess;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Releases;
 import dev.cetera.version.VersionPolicy;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.UUID;
 
 /// The `service take-over` command. Confined to the command's thread.
@@ -32,18 +30,13 @@ record TakeOver(Move move, Session session, Progress progress) {
     static void run(Session session) throws CommandException, IOException, InterruptedException {
         var move = Move.open(session);
         var command = new TakeOver(move, session, move.progress());
-        var process = move.process();
-        var unfinished = move.unfinished();
-        boolean runsEtcd = process != null && !process.isCetera();
-        if (unfinished != null && (!runsEtcd || move.state().isStopping())) {
-            command.resume(unfinished);
-        } else if (process == null) {
-            throw Move.refusal("no process of " + move.unit() + " has a member's files open; the unit is "
-                    + move.state().describe() + ". If it runs etcd in a container, see " + Move.MANUAL);
-        } else if (runsEtcd) {
-            command.takeOver(process);
-        } else {
-            move.verify(process);
+        switch (move.plan(Program.CETERA)) {
+            case MOVE -> command.takeOver(requireNonNull(move.process()));
+            case RESUME -> command.resume(requireNonNull(move.unfinished()));
+            case VERIFY, REMOVE_DROP_IN -> move.verify(requireNonNull(move.process()));
+            case NO_MEMBER ->
+                throw Move.refusal("no process of " + move.unit() + " has a member's files open; the unit is "
+                        + move.state().describe() + ". If it runs etcd in a container, see " + Move.MANUAL);
         }
     }
 
@@ -53,29 +46,39 @@ record TakeOver(Move move, Session session, Progress progress) {
             throw Move.refusal("etcd's process does not run the host's file " + program.path() + ". If that file was"
                     + " replaced, restart the unit first. For a container, see " + Move.MANUAL);
         }
-        DropIn.requireInstallable(program.path());
-        var etcd = EtcdProgram.at(program.path());
+        // systemd follows a link at each start, so the drop-in also covers the file to which it points later.
+        var started = move.state().executable().filter(program::isAt).filter(DropIn::canCover);
+        var path = started.orElse(program.path());
+        DropIn.requireInstallable(path);
+        var etcd = EtcdProgram.at(path);
         var files = MemberFiles.find(session.flags(), process, null);
         var endpoint = move.endpointOf(process);
         if (endpoint == null) {
             throw Move.refusal("etcd's process does not listen for clients");
         }
-        var health = move.check(files.clusterId());
-        var voter = health.servingVoter().orElse(null);
-        if (voter == null) {
-            throw unhealthy(health, files);
-        }
-        move.requireRootRole(voter);
+        var guard = new StopGuard(move, files.memberId(), files.clusterId(), true);
+        var preview = guard.preview();
+        var health = preview.health();
         printPlan(process, etcd, files, health);
+        if (started.isEmpty()) {
+            progress.line("ExecStart= runs etcd indirectly, and the drop-in covers only " + path + ". If a script or"
+                    + " link later leads to another file, the unit runs etcd again, without a message.");
+        }
         requireConfirmedCommands();
         ForceNewClusterCheck.ofEtcd(process, health);
         SettingsCheck.requireAccepted(process.launch(), session.terminal().err());
         requireNoObjection(etcd);
-        if (!session.flags().isTrue("yes")) {
-            requireHealthy(health, files);
-        }
+        guard.predict(preview);
         if (move.isConfirmed()) {
-            carryOut(process, etcd, files, endpoint, voter);
+            Mover.move(move, Program.CETERA, move.newRecord(etcd, files, health), permit -> {
+                if (!process.handle().isAlive()) {
+                    throw Move.refusal("etcd's process has ended meanwhile; repeat the command");
+                }
+                if (!Feature.APPLIES_AUTH_ENTRIES_ONCE.in(etcd.release())) {
+                    storeConsistentIndex(permit.health(), files, endpoint);
+                }
+                return move.newRecord(etcd, files, permit.health());
+            });
         }
     }
 
@@ -133,6 +136,7 @@ record TakeOver(Move move, Session session, Progress progress) {
                 .forEach(finding -> progress.line(
                         "The doctor has not checked: " + (finding.member() + " " + finding.message()).strip()));
         var objections = Objections.ofCluster(findings, etcd.release()).stream()
+                .filter(finding -> !(move.isWithoutCheck() && preventsOnlyTheLease(finding)))
                 .map(finding -> ConnectionFlags.addTo(finding, session.flags()))
                 .toList();
         if (!objections.isEmpty()) {
@@ -140,155 +144,42 @@ record TakeOver(Move move, Session session, Progress progress) {
             throw Move.refusal("the doctor objects: "
                     + String.join(
                             ", ",
-                            objections.stream().map(Finding::check).distinct().toList()));
+                            objections.stream().map(Finding::check).distinct().toList())
+                    + (objections.stream().allMatch(TakeOver::preventsOnlyTheLease)
+                            ? ". " + StopPlanner.OVERRIDE
+                            : ""));
         }
     }
 
-    private static List<String> problemsOf(ClusterHealth health, long memberId) {
-        var problems = new ArrayList<>(health.voterProblems());
-        if (health.voters().stream().noneMatch(voter -> voter.getID() == memberId)) {
-            health.whyNotServing(memberId).ifPresent(problems::addFirst);
-        }
-        return problems;
+    private static boolean preventsOnlyTheLease(Finding finding) {
+        return finding.check().equals("alarm-nospace");
     }
 
-    private static void requireHealthy(ClusterHealth health, MemberFiles files) throws CommandException {
-        if (!problemsOf(health, files.memberId()).isEmpty()) {
-            throw unhealthy(health, files);
-        }
-    }
-
-    private static CommandException unhealthy(ClusterHealth health, MemberFiles files) {
-        return Move.refusal("the cluster is not healthy: " + String.join("; ", problemsOf(health, files.memberId())));
-    }
-
-    private void carryOut(MemberProcess process, EtcdProgram etcd, MemberFiles files, String endpoint, Endpoint voter)
-            throws CommandException, IOException, InterruptedException {
-        MoveLease lease;
-        ClusterHealth health;
-        try {
-            lease = move.awaitLease(voter);
-            health = move.check(files.clusterId());
-            requireHealthy(health, files);
-            if (!process.handle().isAlive()) {
-                throw Move.refusal("etcd's process has ended meanwhile; repeat the command");
-            }
-            if (!Feature.APPLIES_AUTH_ENTRIES_ONCE.in(etcd.release())) {
-                boolean isVoter = health.voters().stream().anyMatch(member -> member.getID() == files.memberId());
-                storeConsistentIndex(isVoter ? endpoint : voter.url());
-            }
-        } catch (RpcException e) {
-            throw Move.refusal("the cluster has failed a request: " + e.getMessage());
-        }
-        lease.requireTimeToStop();
-        var record = move.newRecord(etcd, files, health);
-        var change = new Switch(move, record);
-        boolean hadDropIn = move.dropIn().exists();
-        try {
-            change.begin();
-            progress.line("Installing the drop-in, and stopping etcd.");
-            move.dropIn().install(etcd.path());
-            if (DropIn.coveredProgram(move.unit().state())
-                    .filter(etcd.path()::equals)
-                    .isEmpty()) {
-                throw Move.refusal("the drop-in has no effect: it needs systemd 233, and no later drop-in of the unit"
-                        + " may reset BindReadOnlyPaths=");
-            }
-            lease.requireTimeToStop();
-            change.restart(process, lease);
-        } catch (CommandException | IOException e) {
-            if (process.handle().isAlive() && !move.unit().state().isStopping()) {
-                undo(hadDropIn);
-            }
-            throw e;
-        }
-        finish(change, record, etcd);
-    }
-
-    /// These releases store the consistent index only when keys change. The lease deletes the key after a crash.
-    private void storeConsistentIndex(String endpoint) throws CommandException, IOException {
+    /// These releases store the consistent index only when keys change. The lease, if there is one, deletes the
+    /// key after a crash.
+    private void storeConsistentIndex(ClusterHealth health, MemberFiles files, String ownUrl)
+            throws CommandException, IOException {
+        boolean isVoter = health.voters().stream().anyMatch(member -> member.getID() == files.memberId());
+        var url = isVoter ? ownUrl : health.servingVoter().map(Endpoint::url).orElse(ownUrl);
         var key = ByteString.copyFromUtf8("cetera-take-over/" + UUID.randomUUID());
-        var put = PutRequest.newBuilder().setKey(key).setLease(MoveLease.ID).build();
-        var _ = session.rpc().callAt(endpoint, KVGrpc.getPutMethod(), put, session.timeout());
-        var delete = DeleteRangeRequest.newBuilder().setKey(key).build();
-        var _ = session.rpc().callAt(endpoint, KVGrpc.getDeleteRangeMethod(), delete, session.timeout());
-    }
-
-    private void undo(boolean hadDropIn) throws CommandException, IOException, InterruptedException {
-        if (!hadDropIn) {
-            move.dropIn().disable();
-            move.dropIn().deleteDisabledCopy();
+        try {
+            var put = PutRequest.newBuilder().setKey(key).setLease(move.isWithoutCheck() ? 0 : MoveLease.ID);
+            var _ = session.rpc().callAt(url, KVGrpc.getPutMethod(), put.build(), session.timeout());
+            var delete = DeleteRangeRequest.newBuilder().setKey(key).build();
+            var _ = session.rpc().callAt(url, KVGrpc.getDeleteRangeMethod(), delete, session.timeout());
+        } catch (RpcException e) {
+            throw Move.refusal("the cluster has failed the write that this release needs first: " + e.getMessage());
         }
-        MoveRecord.delete(DropInDirectory.of(move.unit()));
     }
 
-    /// Continues after etcd's stop has begun. The member is down already, so this needs no lease.
+    /// Continues after etcd's stop has begun.
     private void resume(MoveRecord record) throws CommandException, IOException, InterruptedException {
         var etcd = EtcdProgram.at(record.programPath());
-        var state = move.state();
         progress.line("Plan: finish an interrupted move, so that " + move.unit() + " runs Cetera. The unit is "
-                + state.describe() + ".");
-        if (!move.isConfirmed()) {
-            return;
+                + move.state().describe() + ".");
+        if (move.isConfirmed()) {
+            DropIn.requireInstallable(etcd.path());
+            Mover.resume(move, Program.CETERA, record);
         }
-        DropIn.requireInstallable(etcd.path());
-        move.dropIn().install(etcd.path());
-        var change = new Switch(move, record);
-        state = move.unit().state();
-        if (state.isStopped() || state.isStopping() || state.awaitsAutomaticRestart()) {
-            change.restart(MemberProcess.find(state).orElse(null), MoveLease.notGranted());
-        }
-        finish(change, record, etcd);
-    }
-
-    private void finish(Switch change, MoveRecord record, EtcdProgram etcd)
-            throws CommandException, IOException, InterruptedException {
-        progress.line("Waiting for Cetera. Its first start reads all keys.");
-        var outcome = change.await(Program.CETERA);
-        if (outcome == Outcome.EXITED) {
-            throw handBack(change, etcd);
-        }
-        if (outcome == Outcome.OTHER_PROGRAM) {
-            progress.line("etcd has started instead. Removing the drop-in.");
-            move.dropIn().disable();
-            var _ = change.end(change.await(Program.ETCD));
-            throw Move.failure(
-                    "etcd has started instead of Cetera, so the drop-in was removed. The unit now runs another"
-                            + " file than " + etcd.path());
-        }
-        var dependentsFailure = change.end(outcome);
-        if (outcome == Outcome.RUNS) {
-            throw Move.failure(
-                    "Cetera runs, but does not serve: " + change.verifier().lastProblem());
-        }
-        var health = change.verifier().awaitCluster(cluster -> problemsOf(cluster, record.memberId()));
-        progress.line(move.unit() + " runs Cetera. Member " + health.describe(record.memberId()) + " serves revision "
-                + health.revision() + ", and all voters are healthy.");
-        if (!dependentsFailure.isEmpty()) {
-            throw Move.failure(dependentsFailure);
-        }
-    }
-
-    /// Returns the member to etcd after Cetera has exited, and returns the command's failure.
-    private CommandException handBack(Switch change, EtcdProgram etcd)
-            throws CommandException, IOException, InterruptedException {
-        if (change.printReason(Program.CETERA).showsMissingData()) {
-            return Move.failure("the member is down, because the unit does not find its data. etcd was not started,"
-                    + " as it might create an empty cluster. Correct the unit's directories or mounts, and repeat the"
-                    + " command");
-        }
-        change.stop(MemberProcess.find(move.unit().state()).orElse(null), MoveLease.notGranted());
-        var objections = change.examine(etcd);
-        if (!objections.isEmpty()) {
-            return Move.failure(
-                    "the member is down: Cetera has exited, and etcd must not start: " + String.join("; ", objections));
-        }
-        var outcome = change.start(Program.ETCD);
-        if (outcome == Outcome.EXITED) {
-            var _ = change.printReason(Program.ETCD);
-            return Move.failure("the member is down: Cetera has exited, and so has etcd. The drop-in is disabled");
-        }
-        var _ = change.end(outcome);
-        return Move.failure("Cetera's start has failed, so the member was handed back to etcd");
     }
 }
