@@ -149,6 +149,7 @@ class ClusterMoveInteropTest {
                 .assertRefuses("hand-back --yes", "cannot examine the cluster");
         new EtcdUnit(service, TLS_FLAGS + endpoints(1)).assertRefuses("hand-back --yes", "root role");
         member(2).takeOver();
+        assertNoSecondVoterStops();
         member(3).takeOver();
         for (int number = 1; number <= 3; number++) {
             assertThat(member(number).handBack())
@@ -157,6 +158,71 @@ class ClusterMoveInteropTest {
         }
 
         assertNothingLost(writer);
+    }
+
+    /// Kills the leader, which runs Cetera, and tries to move the others, during the election and after it.
+    private void assertNoSecondVoterStops() throws Exception {
+        sandbox.run("""
+                id=$(etcdctl $1 endpoint status | cut -d , -f 2)
+                etcdctl $2 move-leader $id
+                """, access + endpoints(2), access + endpoints(1, 2, 3));
+        var before = List.of(member(1).fingerprint(), member(3).fingerprint());
+        // While the third is paused, the election cannot end.
+        sandbox.run("systemctl kill --signal STOP etcd@3; systemctl kill --signal KILL etcd@2; systemctl stop etcd@2");
+        var duringTheElection = member(1).start("hand-back --yes");
+        member(1).service().await("the wait", () -> duringTheElection.log().contains("no voter serves"));
+        sandbox.run("systemctl kill --signal CONT etcd@3");
+        assertThat(EtcdUnit.await(duringTheElection).failed()).containsAnyOf("quorum needs this member", "no voter");
+
+        member(1).endLease();
+        member(1).assertRefuses("hand-back --yes", "the quorum needs this member: voter s2");
+        member(1).endLease();
+        member(3).assertRefuses("take-over --yes", "the cluster is not healthy: voter s2");
+        member(1).endLease();
+        assertThat(List.of(member(1).fingerprint(), member(3).fingerprint())).isEqualTo(before);
+        member(2).service().restart();
+        awaitCheck(1, 2, 3);
+    }
+
+    @Test
+    void aMemberAtTheSecondAddressOfANameIsNotStoppedWithoutItsCertificate() throws Exception {
+        var ca = new TestCa(scope.directory(), "ca");
+        var files = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1", "DNS:twice"));
+        var tls = List.of(ca.file(), files.certificate(), files.key()).stream()
+                .map(file -> "/shared/" + scope.directory().relativize(file))
+                .toArray();
+        sandbox.run("printf '%s twice\\n' 127.0.0.9 127.0.0.1 >>/etc/hosts");
+        var service = new Service(sandbox, "etcd");
+        var unit = new EtcdUnit(service, "--cacert %s --cert %s --key %s".formatted(tls));
+        unit.write("Type=notify", """
+                ExecStart=/usr/bin/etcd --data-dir /srv/data --client-cert-auth \
+                --listen-client-urls https://127.0.0.1:2379 --advertise-client-urls https://127.0.0.1:2379 \
+                --trusted-ca-file %s --cert-file %s --key-file %s""".formatted(tls));
+        service.restart();
+        unit.takeOver();
+
+        new EtcdUnit(service, "--endpoints https://twice:2379")
+                .assertRefuses(
+                        "hand-back --yes", "cannot examine the cluster", "unknown authority", "--cert and --key");
+    }
+
+    @Test
+    void theLeaseIsRequestedFromAnotherVoterIfTheFirstOneStops() throws Exception {
+        startThreeVoters("/usr/bin/etcd", "127.0.0.%i");
+        member(1).takeOver();
+        sandbox.run("curl -fsS 127.0.0.3:2379/v3/lease/grant -d '{\"ID\":\"7162258761462148470\",\"TTL\":300}'");
+        var before = member(1).fingerprint();
+        var command = member(1, 3, 1, 2).start("hand-back --yes");
+        member(1).service().await("the wait", () -> command.log().contains("lease of an earlier move"));
+
+        member(3).service().stop();
+        member(1)
+                .service()
+                .await("a leader", () -> check(1).contains("problem: voter s3") && !check(1).contains("voter s1"));
+        member(1).endLease();
+
+        assertThat(EtcdUnit.await(command).failed()).contains("the quorum needs this member: voter s3");
+        assertThat(member(1).fingerprint()).isEqualTo(before);
     }
 
     @Test
@@ -247,8 +313,9 @@ class ClusterMoveInteropTest {
 
         member(2).service().stop();
         first.service().await("the loss of the quorum", () -> check(1).contains("no leader"));
-        assertThat(first.handBack())
-                .contains("without the lease, because no voter serves", "Not verified: that the member serves");
+        first.assertRefuses("hand-back --yes", "no voter has granted the lease", "no leader", "--without-check");
+        assertThat(first.handBack("--without-check"))
+                .contains("may cost the quorum", "Not verified: that the member serves");
         sandbox.run("systemctl start etcd@{2,3}");
         awaitCheck(1, 2, 3);
         assertThat(first.values()).isEqualTo("etcd");

@@ -30,6 +30,12 @@ record EtcdUnit(Service service, String flags) {
             assertThat(code).as(output).isOne();
             return output;
         }
+
+        String leftTheMemberDown() {
+            assertThat(code).as(output).isEqualTo(12);
+            assertThat(output).contains("the member is down: ");
+            return output;
+        }
     }
 
     EtcdUnit(Sandbox sandbox) {

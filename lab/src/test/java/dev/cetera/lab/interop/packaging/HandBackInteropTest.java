@@ -4,13 +4,17 @@ import static dev.cetera.lab.interop.packaging.EtcdUnit.CETERA;
 import static dev.cetera.lab.interop.packaging.EtcdUnit.DATA_DIR;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.testkit.TestScope;
+import java.nio.file.Files;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// `ceteractl service hand-back` on a single member under systemd, when it or its operator has made a mistake.
 @Tag("interop")
@@ -82,12 +86,14 @@ class HandBackInteropTest {
         var request = "{\"action\":\"%s\",\"memberID\":\"%s\",\"alarm\":\"CORRUPT\"}";
         sandbox.run(alarm, request.formatted("ACTIVATE", DEFAULT_MEMBER_ID));
 
-        assertThat(unit.run("hand-back --yes").failed()).contains("alarm-corrupt", "Cetera runs again");
+        assertThat(unit.run("hand-back --yes --without-check").failed()).contains("alarm-corrupt", "Cetera runs again");
         assertThat(unit.program()).isEqualTo(CETERA);
 
         sandbox.run(alarm, request.formatted("DEACTIVATE", DEFAULT_MEMBER_ID));
         sandbox.run(alarm, request.formatted("ACTIVATE", "1"));
-        assertThat(unit.handBack()).as("with the alarm of another member").contains("without the lease");
+        assertThat(unit.handBack("--without-check"))
+                .as("with the alarm of another member")
+                .contains("without the lease");
     }
 
     @Test
@@ -110,7 +116,7 @@ class HandBackInteropTest {
         service.stop();
         sandbox.run("cp -a $1 /srv/copy", DATA_DIR);
 
-        assertThat(unit.run("hand-back --yes --data-dir /srv/copy").failed())
+        assertThat(unit.run("hand-back --yes --data-dir /srv/copy").leftTheMemberDown())
                 .contains("etcd does not have the data")
                 .doesNotContain("renamed");
 
@@ -123,7 +129,7 @@ class HandBackInteropTest {
         unit.startEtcd(Shape.VARIABLES);
         sandbox.run("etcdctl snapshot save /srv/backup.db; etcdctl put key2 lost");
         sandbox.run("echo ETCD_DATA_DIR=/srv/new >/etc/etcd.env");
-        var _ = unit.run("take-over --yes").failed();
+        var _ = unit.run("take-over --yes").leftTheMemberDown();
         service.stop();
         sandbox.run("echo ETCD_DATA_DIR=$1 >/etc/etcd.env; rm -r $1", DATA_DIR);
         sandbox.run("etcdctl snapshot restore /srv/backup.db --data-dir $1", DATA_DIR);
@@ -161,7 +167,7 @@ class HandBackInteropTest {
         service.stop();
         sandbox.run("mv $1 /srv/moved", DATA_DIR);
 
-        assertThat(unit.run("hand-back --yes --data-dir /srv/moved").failed())
+        assertThat(unit.run("hand-back --yes --data-dir /srv/moved").leftTheMemberDown())
                 .contains("etcd does not have the data", "is stopped");
 
         assertThat(service.failToStart()).contains(DebianInteropTest.REFUSAL);
@@ -172,7 +178,7 @@ class HandBackInteropTest {
     }
 
     @Test
-    void aFullClusterGoesBackWithoutTheLeaseButIsNotTakenOver() throws Exception {
+    void aFullClusterMovesOnlyWithoutTheCheck() throws Exception {
         unit.startEtcd(Shape.VARIABLES);
         sandbox.run("echo ETCD_QUOTA_BACKEND_BYTES=500000 >>/etc/etcd.env");
         unit.takeOver();
@@ -181,10 +187,73 @@ class HandBackInteropTest {
                 () -> sandbox.run("printf %0100000d 0 | etcdctl put filler || etcdctl alarm list")
                         .contains("NOSPACE"));
 
-        assertThat(unit.handBack()).contains("without the lease", "database space exceeded", "Not verified: ");
+        unit.assertRefuses("hand-back --yes", "database space exceeded", "--without-check");
+        assertThat(unit.handBack("--without-check")).contains("may cost the quorum", "Not verified: ");
 
         assertThat(unit.values()).isEqualTo("etcd");
-        unit.assertRefuses("take-over --yes", "alarm-nospace");
+        unit.assertRefuses("take-over --yes", "alarm-nospace", "--without-check");
+        unit.takeOver("--without-check");
+    }
+
+    @Test
+    void aLaterEtcdIsAnnouncedAndOneThatSkipsAReleaseIsRefused() throws Exception {
+        unit.startEtcd(Shape.FLAGS);
+        unit.takeOver();
+        for (var release : List.of("etcd-3.5", "etcd-3.6")) {
+            Files.copy(
+                    ReferencePrograms.path(release, "etcd"), scope.directory().resolve(release));
+        }
+
+        sandbox.run("install /shared/etcd-3.6 /usr/local/bin/etcd");
+        unit.assertRefuses("hand-back --yes", "skips a release after the cluster version 3.4");
+        service.stop();
+        unit.assertRefuses("hand-back --yes --data-dir " + DATA_DIR, "skips a release");
+
+        sandbox.run("install /shared/etcd-3.5 /usr/local/bin/etcd");
+        service.restart();
+        assertThat(unit.run("hand-back").succeeded()).contains("rises from 3.4 to 3.5", "needs a downgrade");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"StopWhenUnneeded=yes", "PartOf=etcd.service"})
+    void dataWhoseMountStopsWithTheUnitIsMountedForTheCheck(String setting) throws Exception {
+        sandbox.run("""
+                mount --make-rshared /
+                mkdir /srv/disk /srv/data
+                printf '%s\\n' [Unit] "$1" [Mount] What=/srv/disk Where=/srv/data Options=bind >/etc/systemd/system/srv-data.mount
+                """, setting);
+        unit.write(
+                "Type=notify", "ExecStart=/usr/bin/etcd --data-dir /srv/data", "[Unit]", "RequiresMountsFor=/srv/data");
+        service.restart();
+        sandbox.run("etcdctl put key etcd");
+        unit.takeOver();
+        unit.handBack();
+
+        unit.takeOver();
+        service.stop();
+        service.await(
+                "the unmount", () -> sandbox.start("test -e /srv/data/member").exitCode() != 0);
+        unit.handBack("--data-dir /srv/data");
+
+        assertThat(unit.values()).isEqualTo("etcd");
+    }
+
+    @Test
+    void aRefusedStartBeforeAGoodOneDoesNotCount() throws Exception {
+        unit.startEtcd(Shape.VARIABLES);
+        sandbox.run("printf '%s\\n' ETCD_LOGGER=zap ETCD_LOG_LEVEL=warn >>/etc/etcd.env");
+        unit.takeOver();
+        service.stop();
+        sandbox.run("mv $1 /var/lib/etcd/away", DATA_DIR);
+        assertThat(service.failToStart()).contains(DebianInteropTest.REFUSAL);
+        sandbox.run("rm -rf $1; mv /var/lib/etcd/away $1", DATA_DIR);
+        unit.assertRefuses("hand-back --yes --data-dir " + DATA_DIR, "did not find its data");
+
+        service.restart();
+        service.stop();
+
+        unit.handBack("--data-dir", DATA_DIR);
+        assertThat(unit.values()).isEqualTo("etcd");
     }
 
     @Test

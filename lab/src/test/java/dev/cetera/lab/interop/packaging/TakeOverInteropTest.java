@@ -220,10 +220,39 @@ class TakeOverInteropTest {
         unit.startEtcd(Shape.SCRIPT);
         sandbox.run("ln -sf /usr/bin/etcd /usr/local/bin/etcd-link");
 
-        assertThat(unit.run("take-over --yes").failed()).contains("etcd has started instead");
+        assertThat(unit.run("take-over --yes").failed()).contains("runs etcd indirectly", "etcd has started instead");
 
         assertThat(unit.dropInFiles()).isEmpty();
         assertThat(unit.values()).isEqualTo("etcd");
+    }
+
+    @Test
+    void theUnitRunsCeteraAfterItsLinkWasPointedElsewhere() throws Exception {
+        unit.startEtcd(Shape.FLAGS);
+        unit.write("Type=notify", "ExecStart=/usr/local/bin/etcd-link --name s1 --data-dir " + DATA_DIR);
+        service.restart();
+        assertThat(unit.takeOver()).doesNotContain("indirectly");
+
+        sandbox.run("ln -sf /opt/etcd /usr/local/bin/etcd-link");
+        service.restart();
+
+        assertThat(unit.program()).isEqualTo(CETERA);
+        unit.handBack();
+        assertThat(unit.values()).isEqualTo("etcd");
+    }
+
+    @Test
+    void bothCommandsWorkIfSystemctlCannotPrintTheMountsAsBefore242() throws Exception {
+        unit.startEtcd(Shape.FLAGS);
+        sandbox.run("echo \"$1\" >/usr/sbin/systemctl; chmod +x /usr/sbin/systemctl", """
+                #!/bin/bash
+                set -o pipefail
+                /usr/bin/systemctl "$@" | sed 's/^BindReadOnlyPaths=.*/BindReadOnlyPaths=[unprintable]/'
+                """);
+
+        unit.takeOver();
+        assertThat(sandbox.run("systemctl show etcd")).contains("BindReadOnlyPaths=[unprintable]");
+        unit.handBack();
     }
 
     @Test
@@ -231,11 +260,12 @@ class TakeOverInteropTest {
         unit.startEtcd(Shape.VARIABLES);
         sandbox.run("echo ETCD_DATA_DIR=/srv/new >/etc/etcd.env");
 
-        assertThat(unit.run("take-over --yes").failed()).contains("/srv/new holds no member", "etcd was not started");
+        assertThat(unit.run("take-over --yes").leftTheMemberDown())
+                .contains("/srv/new holds no member", "etcd was not started");
         sandbox.run("test ! -e /srv/new");
 
         sandbox.run("systemctl stop etcd; echo ETCD_INITIAL_CLUSTER_RELEASE=3.4 >>/etc/etcd.env");
-        assertThat(unit.run("take-over --yes").failed()).contains("does not have the data", "is stopped");
+        assertThat(unit.run("take-over --yes").leftTheMemberDown()).contains("does not have the data", "is stopped");
         sandbox.run("test ! -e /srv/new/member");
 
         sandbox.run("echo ETCD_DATA_DIR=$1 >/etc/etcd.env", DATA_DIR);
