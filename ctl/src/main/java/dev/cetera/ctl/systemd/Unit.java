@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.UUID;
 import java.util.regex.Pattern;
 
 /// A unit of the system's systemd. Immutable. Its stops and starts only queue a job, which systemd completes also if
@@ -18,6 +19,9 @@ import java.util.regex.Pattern;
 public record Unit(String id) {
     /// Excludes the patterns and paths that `systemctl` also takes.
     private static final Pattern NAME = Pattern.compile("[\\w:.@\\\\-]{1,255}");
+
+    /// The names of the units of [#holdMount] begin with this.
+    private static final String MOUNT_HOLDER = "cetera-move-mount-";
 
     /// Finds a service by one of its names.
     ///
@@ -49,7 +53,7 @@ public record Unit(String id) {
         var pending = new ArrayDeque<>(state().directDependents());
         while (!pending.isEmpty()) {
             var name = pending.remove();
-            if (seen.add(name)) {
+            if (!name.startsWith(MOUNT_HOLDER) && seen.add(name)) {
                 var state = new Unit(name).state();
                 if (!state.isStopped()) {
                     running.add(name);
@@ -79,6 +83,7 @@ public record Unit(String id) {
                 "systemd-run",
                 "--quiet",
                 "--no-ask-password",
+                "--unit=" + MOUNT_HOLDER + UUID.randomUUID(),
                 "--description=Mounts for ceteractl service",
                 "--property=RequiresMountsFor=" + word,
                 "tail",

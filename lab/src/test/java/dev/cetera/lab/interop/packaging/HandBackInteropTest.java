@@ -233,7 +233,7 @@ class HandBackInteropTest {
         service.stop();
         service.await(
                 "the unmount", () -> sandbox.start("test -e /srv/data/member").exitCode() != 0);
-        unit.handBack("--data-dir /srv/data");
+        assertThat(unit.handBack("--data-dir /srv/data")).doesNotContain("cetera-move-mount");
 
         assertThat(unit.values()).isEqualTo("etcd");
     }
