@@ -121,6 +121,7 @@ public final class CaCommands {
         ClusterCaFile.replace(file, ca.dropRetiring());
         session.println("Dropped CA " + ca.retiringId() + " from " + file + ". Copy the file to each member.");
         session.println("Each member then closes the connections of that CA's certificates within seconds.");
+        session.println("Proxies and etcd members keep them: after a leak, give those new files and restart them.");
     }
 
     private static void requireNoClients(ClientCertificates clients, String caId) throws CommandException {
