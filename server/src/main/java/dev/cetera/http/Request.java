@@ -35,7 +35,11 @@ public record Request(
         boolean isLocalConnection = remoteAddress instanceof InetSocketAddress remote
                 ? remote.getAddress().isLoopbackAddress()
                 : remoteAddress instanceof DomainSocketAddress || remoteAddress instanceof UnixDomainSocketAddress;
-        return isLocalConnection && PROXY_HEADERS.stream().noneMatch(headers::contains);
+        return isLocalConnection && !isProxied(headers);
+    }
+
+    static boolean isProxied(HttpHeaders headers) {
+        return PROXY_HEADERS.stream().anyMatch(headers::contains);
     }
 
     /// Returns whether the method is GET or HEAD.

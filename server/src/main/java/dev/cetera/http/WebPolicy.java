@@ -107,7 +107,7 @@ public final class WebPolicy {
         if (hostRefusal != null) {
             return hostRefusal;
         }
-        if (origin != null && !isOriginAllowed(origin, request.headers())) {
+        if (origin != null && !isOriginAllowed(origin, request.headers()) && !isWebSocketLibrary(request, origin)) {
             var rule = port == Port.GRPC_PROXY ? "at a gRPC proxy" : "by --cors";
             return Response.error(403, "403 Forbidden: origin " + origin + " is not allowed " + rule);
         }
@@ -139,6 +139,16 @@ public final class WebPolicy {
                 || origin.toLowerCase(Locale.ROOT)
                         .replaceFirst("^https?://", "")
                         .equalsIgnoreCase(headers.get("Host", ""));
+    }
+
+    /// A library derives its `Origin` from the URL that it opens. That lacks the scheme or the port in some
+    /// libraries, and differs from `Host` behind a reverse proxy. No page can set the `User-Agent` of a WebSocket.
+    private static boolean isWebSocketLibrary(HttpRequest request, String origin) {
+        var headers = request.headers();
+        var originHost = withoutPort(origin.replaceFirst("^\\w+://", "").replaceFirst("/$", ""));
+        return isWebSocket(request)
+                && !hasBrowserAgent(request)
+                && (Request.isProxied(headers) || originHost.equalsIgnoreCase(withoutPort(headers.get("Host", ""))));
     }
 
     /// Unless `--cors` is set, the origins are those on loopback, which WebSocket libraries also send.
@@ -186,13 +196,19 @@ public final class WebPolicy {
     /// A browser sends `Origin` with every request except a same-origin read. WebSocket libraries send it too.
     private boolean isFromBrowser(HttpRequest request) {
         var headers = request.headers();
-        boolean hasBrowserAgent = headers.get("User-Agent", "").startsWith("Mozilla/");
         if (isGuardedRead(request)) {
             // Some browsers let a script replace User-Agent. Programs, but no peers, may send Accept-Language.
-            return hasBrowserAgent || (port == Port.PEER && headers.contains("Accept-Language"));
+            return hasBrowserAgent(request) || (port == Port.PEER && headers.contains("Accept-Language"));
         }
-        boolean isWebSocket = isRead(request) && headers.containsValue("Upgrade", "websocket", true);
-        return headers.contains("Origin") && (hasBrowserAgent || !isWebSocket);
+        return headers.contains("Origin") && (hasBrowserAgent(request) || !isWebSocket(request));
+    }
+
+    private static boolean hasBrowserAgent(HttpRequest request) {
+        return request.headers().get("User-Agent", "").startsWith("Mozilla/");
+    }
+
+    private static boolean isWebSocket(HttpRequest request) {
+        return isRead(request) && request.headers().containsValue("Upgrade", "websocket", true);
     }
 
     /// Returns whether a request reads more than probes, metrics and the version, whose monitors may pose as

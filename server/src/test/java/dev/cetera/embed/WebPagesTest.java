@@ -105,6 +105,22 @@ final class WebPagesTest {
                 .isEqualTo(403);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "etcd.example, https://etcd.example:8443, Accept: */*, 101",
+        "etcd.example:2379, etcd.example, Accept: */*, 101",
+        "10.0.0.1:2379, ws://10.0.0.1/, Accept: */*, 101",
+        "10.0.0.1:2379, https://etcd.example, X-Forwarded-For: 10.0.0.9, 101",
+        "10.0.0.1:2379, https://page.example, Accept: */*, 403"
+    })
+    void aWebSocketLibraryMayDeriveItsOriginFromItsUrl(String host, String origin, String header, int expected)
+            throws IOException {
+        var headers = UPGRADE + "Host: " + host + "\r\nOrigin: " + origin + "\r\n" + header + "\r\n";
+
+        assertThat(status("client", "GET /v3/watch", headers)).isEqualTo(expected);
+        assertThat(status("client", "GET /v3/watch", headers + BROWSER)).isIn(403, 421);
+    }
+
     @Test
     void thePeerPortRefusesEveryOriginAndABrowserWithAnotherAgent() throws IOException {
         assertThat(status("peer", "GET /members", "Host: localhost\r\nOrigin: http://localhost\r\n"))
