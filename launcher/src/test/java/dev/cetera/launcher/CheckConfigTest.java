@@ -110,11 +110,13 @@ final class CheckConfigTest {
     @CsvSource({
         "--name=a, must be provided for client url",
         "FILES --trusted-ca-file=/no/such, no such file",
+        "FILES --trusted-ca-file=CA --client-crl-file=/no/such, would reject every certificate",
+        "FILES --auth-token=bogus, bogus",
         "FILES --tls-min-version=TLS1.1, unexpected TLS version",
         "--cluster-ca=/no/such, /no/such",
         "FILES --cluster-ca=CA, cannot be used with --cert-file"
     })
-    void unusableTlsSettingsFailTheCheck(String words, String message) {
+    void unusableSettingsFailTheCheck(String words, String message) {
         var result = run(flags(words + " --check-config"), Map.of());
         assertThat(result.code()).isEqualTo(1);
         assertThat(result.err()).contains(message);

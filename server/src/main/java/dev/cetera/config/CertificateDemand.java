@@ -1,5 +1,6 @@
 package dev.cetera.config;
 
+import java.util.Optional;
 import dev.cetera.config.FlagReader.ConflictException;
 import dev.cetera.golang.GoCaBundles;
 import java.nio.file.Files;
@@ -36,6 +37,21 @@ public final class CertificateDemand {
                 && has(side.trustedCaFile)
                 && !has(side.caFile)
                 && demands().isEmpty();
+    }
+
+    /// Returns a warning if a listener requires certificates that etcd 3.3 does not require with these settings.
+    Optional<String> warning(UnaryOperator<String> spelling) {
+        boolean isStricter = hasTlsListener()
+                && has(side.trustedCaFile)
+                && !has(side.clientCertAuth)
+                && !has(side.caFile)
+                && !has(side.allowedHostname)
+                && (has(side.crlFile) || (side == TlsSide.PEER && hasNames()));
+        var names = names(demands(), spelling);
+        return isStricter
+                ? Optional.of("with " + names + ", every " + side.role + " needs a certificate, unlike in etcd 3.3; set "
+                        + spelling.apply(side.clientCertAuth.name()) + " to confirm that, or remove " + names)
+                : Optional.empty();
     }
 
     /// Returns whether a list of names or of revoked certificates is set. A caller without a certificate would bypass

@@ -134,7 +134,9 @@ final class FlagReader {
         UnaryOperator<String> spelling = fromFile ? ConfigFile::keyOf : name -> "--" + name;
         ignoredDemands.check(settings, spelling);
         for (var side : List.of(TlsSide.CLIENT, TlsSide.PEER)) {
-            new CertificateDemand(settings, side).check(spelling, environment);
+            var demand = new CertificateDemand(settings, side);
+            demand.check(spelling, environment);
+            demand.warning(spelling).ifPresent(text -> notes.add(new Note(Level.WARNING, "etcdmain", text)));
         }
     }
 

@@ -112,7 +112,10 @@ final class IgnoredDemands {
                         + CertificateDemand.list(alike.stream()
                                 .map(demand -> remedy(demand, settings, spelling))
                                 .distinct()
-                                .toList()));
+                                .toList())
+                        + (new CertificateDemand(settings, first.side()).hasTlsListener()
+                                ? ""
+                                : ", and use https in the " + first.side().role + " URLs"));
     }
 
     private static boolean isMet(Demand demand, Settings settings) {

@@ -26,7 +26,7 @@ public final class MemberSetting {
             .bool(
                     "check-config",
                     "false",
-                    "Check the settings and their TLS files as a start does, change nothing, and exit.");
+                    "Check the settings and their key files as a start does, change nothing, and exit.");
 
     static final FlagGroup MEMBER = new FlagGroup();
     static final Setting<String> NAME =

@@ -113,6 +113,11 @@ public final class ServerTls {
         var _ = CertifiedKey.read(certificate, key);
     }
 
+    /// Checks that a CRL can be read, unless its path is empty.
+    public static void checkCrl(String path) throws TlsException {
+        var _ = RevocationList.openForDialing(path).serials();
+    }
+
     /// Returns a handler for a new connection. Its handshake tasks run on `handshakeExecutor`, off the event loop.
     public SslHandler newHandler(
             ByteBufAllocator allocator, Protocols protocols, Executor handshakeExecutor, long timeoutMillis) {

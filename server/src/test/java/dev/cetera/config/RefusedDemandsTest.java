@@ -158,6 +158,22 @@ final class RefusedDemandsTest {
     }
 
     @Test
+    void aDemandThatEtcd33DoesNotEnforceCausesAWarning() {
+        var flags = HTTPS + "--data-dir=d --trusted-ca-file=a --client-crl-file=r";
+        assertThat(((Outcome.Run) read(flags)).notes())
+                .extracting(Note::text)
+                .containsExactly("with --client-crl-file, every client needs a certificate, unlike in etcd 3.3;"
+                        + " set --client-cert-auth to confirm that, or remove --client-crl-file");
+        assertThat(((Outcome.Run) read(flags, "--client-cert-auth")).notes()).isEmpty();
+    }
+
+    @Test
+    void theRemedyForAPortWithoutTlsNamesIt() throws IOException {
+        assertThat(refusal(readFile("name: a", "ETCD_PEER_CLIENT_CERT_AUTH=true")))
+                .contains("set peer-transport-security.client-cert-auth, and use https in the peer URLs. To keep");
+    }
+
+    @Test
     void aCaFileMeetsAnIgnoredDemandOnlyWithATlsListener() throws IOException {
         var file = "client-transport-security: {trusted-ca-file: a}";
         assertThat(refusal(readFile(file, "--client-cert-auth"))).startsWith("--client-cert-auth would be ignored");

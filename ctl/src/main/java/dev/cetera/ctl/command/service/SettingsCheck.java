@@ -22,6 +22,9 @@ import java.util.concurrent.TimeoutException;
 final class SettingsCheck {
     private static final String CETERA = "/usr/lib/cetera/bin/cetera";
     private static final String PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+    /// Marks a warning about a setting. Those about unused variables have another source.
+    private static final String WARNING = " W | etcdmain: ";
+
     private static final int TIMEOUT_SECONDS = 60;
     private static final int MAX_OUTPUT_BYTES = 64 << 10;
 
@@ -44,7 +47,7 @@ final class SettingsCheck {
         progress.line("Cetera accepts the settings with which " + unit + " runs.");
     }
 
-    /// Fails unless Cetera accepts the settings, and then first prints its verdict.
+    /// Fails unless Cetera accepts the settings, and then first prints its verdict. Otherwise prints its warnings.
     static void requireAccepted(Launch launch, PrintStream err) throws CommandException, InterruptedException {
         try {
             var process = start(launch);
@@ -53,6 +56,7 @@ final class SettingsCheck {
                 Thread.ofVirtual().start(output);
                 var verdict = new String(output.get(TIMEOUT_SECONDS, SECONDS), UTF_8);
                 if (process.waitFor(TIMEOUT_SECONDS, SECONDS) && process.exitValue() == 0) {
+                    verdict.lines().filter(line -> line.contains(WARNING)).forEach(new Progress(err)::line);
                     return;
                 }
                 verdict.lines().forEach(new Progress(err)::line);
