@@ -160,6 +160,12 @@ final class CheckConfigTest {
     }
 
     @Test
+    void theLogShowsNoDiscoveryToken() {
+        var result = run(List.of("--election-timeout=0"), Map.of("ETCD_DISCOVERY", "http://127.0.0.1:1/sesame"));
+        assertThat(result.err()).contains("ETCD_DISCOVERY=[hidden]").doesNotContain("sesame");
+    }
+
+    @Test
     void aUsageErrorShowsNoPassword() {
         assertThat(run(List.of("--join=http://u:sesame@a:1"), Map.of()).err())
                 .contains("http://u:[hidden]@a:1")

@@ -38,6 +38,7 @@ final class FlagReader {
     private static final Set<String> SECRETS = Set.of(
             MemberSetting.JOIN_PASSWORD.name(),
             MemberSetting.DISCOVERY_PASSWORD.name(),
+            MemberSetting.DISCOVERY.name(),
             MemberSetting.DISCOVERY_TOKEN.name(),
             MemberSetting.INITIAL_CLUSTER_TOKEN.name());
 

@@ -91,7 +91,7 @@ final class V2Registry implements Registry {
 
     @Override
     public String address() {
-        return url;
+        return url.replaceFirst("(://[^/]*.*/)[^/]+/*$", "$1[hidden]"); // the token lets its holder register
     }
 
     @Override

@@ -132,7 +132,8 @@ class V2RegistryTest {
     @Test
     void rejectsARepeatedRegistration() {
         assertThatThrownBy(() -> join(sizeResponse("2"), listingResponse(NODE_A)))
-                .hasMessageStartingWith("member \"a\" has previously registered with discovery service token (http://");
+                .hasMessageStartingWith("member \"a\" has previously registered with discovery service token (http://")
+                .hasMessageContaining("/[hidden])");
     }
 
     @Test
