@@ -1,5 +1,6 @@
 package dev.cetera.node.request;
 
+import java.util.ArrayList;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.ceterapb.ChangeReleaseRequest;
 import dev.cetera.api.ceterapb.ChangeReleaseResponse;
@@ -32,7 +33,7 @@ record ReleaseRequests(MemberState state, Proposer proposer, ReleaseUpgrader rel
         requests.authorizeLinearizable(authorizer, Authorization::requireRoot, callback, _ -> {
             var _ = state.peerReleases()
                     .fetchAll(state.versions())
-                    .thenAccept(responses -> executeStep(request, release.withoutPatch(), responses, callback))
+                    .thenAccept(responses -> executeStep(request, release.withoutPatch(), responses, authorizer.authSnapshot().isEnabled(), callback))
                     .exceptionally(error -> {
                         LOG.error("failed to plan the change of release (" + error + ")");
                         callback.onError(Refusal.NOT_CAPABLE);
@@ -45,6 +46,7 @@ record ReleaseRequests(MemberState state, Proposer proposer, ReleaseUpgrader rel
             ChangeReleaseRequest request,
             Version target,
             Map<Long, Versions> responses,
+            boolean isAuthEnabled,
             Callback<ChangeReleaseResponse> callback) {
         var membership = state.membership();
         boolean hasV2Content = state.machine().v2().hasUserKeys();
@@ -57,7 +59,7 @@ record ReleaseRequests(MemberState state, Proposer proposer, ReleaseUpgrader rel
                 responses,
                 state.health().current().stalledMembers());
         var response = plan.describe()
-                .addAllWarnings(warnings(state.release(), target, hasV2Content))
+                .addAllWarnings(warnings(state.release(), target, hasV2Content, isAuthEnabled))
                 .build();
         var step = plan.step();
         if (!request.getDryRun() && response.getObstaclesCount() == 0) {
@@ -74,13 +76,19 @@ record ReleaseRequests(MemberState state, Proposer proposer, ReleaseUpgrader rel
                 step.request(membership), Callback.andThen(callback, _ -> callback.onSuccess(response)));
     }
 
-    private List<String> warnings(Version from, Version to, boolean hasV2Content) {
+    private List<String> warnings(Version from, Version to, boolean hasV2Content, boolean isAuthEnabled) {
         boolean losesV2Api = Feature.V2_API_BY_DEFAULT.in(from)
                 && !Feature.V2_API_BY_DEFAULT.in(to)
                 && !state.config().settings().isSet(MemberSetting.ENABLE_V2);
-        return hasV2Content && losesV2Api
-                ? List.of("the v2 store has keys, and release " + to.shortText()
-                        + " serves them only on members that were started with --enable-v2")
-                : List.of();
+        var warnings = new ArrayList<String>();
+        if (hasV2Content && losesV2Api) {
+            warnings.add("the v2 store has keys, and release " + to.shortText()
+                    + " serves them only on members that were started with --enable-v2");
+        }
+        if (isAuthEnabled && Feature.RENEWAL_NEEDS_VALID_TOKEN.in(to) && !Feature.RENEWAL_NEEDS_VALID_TOKEN.in(from)) {
+            warnings.add("release " + to.shortText() + " renews a lease only with a valid token, so a client that does"
+                    + " not log in again to renew, such as jetcd, loses its leases when its token expires");
+        }
+        return warnings;
     }
 }

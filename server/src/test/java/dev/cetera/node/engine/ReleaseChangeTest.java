@@ -1,5 +1,10 @@
 package dev.cetera.node.engine;
 
+import dev.cetera.api.etcdserverpb.AuthEnableRequest;
+import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
+import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
+import dev.cetera.api.authpb.UserAddOptions;
+import dev.cetera.node.Caller;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.Refusal;
@@ -218,6 +223,34 @@ class ReleaseChangeTest {
             leader.node().changeRelease(request(cluster, "3.7").setTarget("3.2").build(), unknown);
             assertThat(unknown.refusals).containsExactly(Refusal.UNKNOWN_RELEASE);
             assertThat(leader.state().appliedIndex()).isEqualTo(appliedIndex);
+        }
+    }
+
+    @Test
+    void anUpgradeTo37WarnsOfRenewalsOnlyWithAuthentication() throws Exception {
+        try (var cluster = started("3.6", ONE_MEMBER)) {
+            var request = request(cluster, "3.7").setDryRun(true);
+            assertThat(call(cluster, request).getWarningsList()).isEmpty();
+            var node = cluster.leader().node();
+            for (var change : List.of(
+                    InternalRaftRequest.newBuilder()
+                            .setAuthUserAdd(AuthUserAddRequest.newBuilder()
+                                    .setName("root")
+                                    .setOptions(UserAddOptions.newBuilder().setNoPassword(true))),
+                    InternalRaftRequest.newBuilder()
+                            .setAuthUserGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root")),
+                    InternalRaftRequest.newBuilder().setAuthEnable(AuthEnableRequest.getDefaultInstance()))) {
+                cluster.leader().engine().proposer().propose(change, Callback.noop());
+                cluster.runUntilIdle();
+            }
+
+            var response = new RecordingCallback<ChangeReleaseResponse>();
+            node.asCaller(new Caller.User("root")).changeRelease(request.build(), response);
+            cluster.advanceTime(200);
+            assertThat(response.values.getFirst().getWarningsList())
+                    .singleElement()
+                    .asString()
+                    .contains("only with a valid token");
         }
     }
 
