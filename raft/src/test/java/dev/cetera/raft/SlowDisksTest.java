@@ -49,7 +49,7 @@ class SlowDisksTest {
 
     /// Without PreVote, members whose timeouts are less than a sync apart split the first vote.
     private static void assertElects(long[] times, boolean preVote, int sync) {
-        long election = 2 * TIMEOUT + 2 * sync * 21 / 20;
+        long election = 2L * TIMEOUT + 2L * sync * 21 / 20;
         assertThat(times[times.length / 2]).as("median").isLessThan((preVote ? 1 : 2) * election);
         assertThat(times[times.length - 1]).as("maximum").isLessThan(3 * election);
     }

@@ -1,6 +1,5 @@
 package dev.cetera.config;
 
-import java.util.Optional;
 import dev.cetera.config.FlagReader.ConflictException;
 import dev.cetera.golang.GoCaBundles;
 import java.nio.file.Files;
@@ -8,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -49,8 +49,9 @@ public final class CertificateDemand {
                 && (has(side.crlFile) || (side == TlsSide.PEER && hasNames()));
         var names = names(demands(), spelling);
         return isStricter
-                ? Optional.of("with " + names + ", every " + side.role + " needs a certificate, unlike in etcd 3.3; set "
-                        + spelling.apply(side.clientCertAuth.name()) + " to confirm that, or remove " + names)
+                ? Optional.of(
+                        "with " + names + ", every " + side.role + " needs a certificate, unlike in etcd 3.3; set "
+                                + spelling.apply(side.clientCertAuth.name()) + " to confirm that, or remove " + names)
                 : Optional.empty();
     }
 

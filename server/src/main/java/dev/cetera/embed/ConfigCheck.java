@@ -1,16 +1,16 @@
 package dev.cetera.embed;
 
-import dev.cetera.token.TokenOptions;
-import dev.cetera.tls.TlsException;
-import dev.cetera.tls.ServerTls;
-import dev.cetera.config.Url;
 import dev.cetera.config.Config;
 import dev.cetera.config.MemberSetting;
+import dev.cetera.config.Url;
 import dev.cetera.net.EventLoops;
+import dev.cetera.tls.ServerTls;
+import dev.cetera.tls.TlsException;
+import dev.cetera.token.TokenOptions;
 import java.io.IOException;
 
-/// Loads the TLS and token files as a start does, for `--check-config`. It binds no port, and neither reads nor writes the data
-/// directory, so it can run beside the member. Not part of the embedding API. Stateless.
+/// Loads the TLS and token files as a start does, for `--check-config`. It binds no port, and neither reads nor writes
+/// the data directory, so it can run beside the member. Not part of the embedding API. Stateless.
 public final class ConfigCheck {
     private ConfigCheck() {}
 
@@ -50,7 +50,8 @@ public final class ConfigCheck {
         try {
             ServerTls.checkCrl(tls.revoked());
         } catch (TlsException e) {
-            throw new IOException("the member would reject every certificate until its CRL is readable: " + e.getMessage(), e);
+            throw new IOException(
+                    "the member would reject every certificate until its CRL is readable: " + e.getMessage(), e);
         }
     }
 

@@ -1,6 +1,5 @@
 package dev.cetera.node.request;
 
-import java.util.ArrayList;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.ceterapb.ChangeReleaseRequest;
 import dev.cetera.api.ceterapb.ChangeReleaseResponse;
@@ -16,6 +15,7 @@ import dev.cetera.node.spi.PeerClient.Versions;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -33,7 +33,12 @@ record ReleaseRequests(MemberState state, Proposer proposer, ReleaseUpgrader rel
         requests.authorizeLinearizable(authorizer, Authorization::requireRoot, callback, _ -> {
             var _ = state.peerReleases()
                     .fetchAll(state.versions())
-                    .thenAccept(responses -> executeStep(request, release.withoutPatch(), responses, authorizer.authSnapshot().isEnabled(), callback))
+                    .thenAccept(responses -> executeStep(
+                            request,
+                            release.withoutPatch(),
+                            responses,
+                            authorizer.authSnapshot().isEnabled(),
+                            callback))
                     .exceptionally(error -> {
                         LOG.error("failed to plan the change of release (" + error + ")");
                         callback.onError(Refusal.NOT_CAPABLE);

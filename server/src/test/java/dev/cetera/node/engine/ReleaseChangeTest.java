@@ -1,16 +1,15 @@
 package dev.cetera.node.engine;
 
-import dev.cetera.api.etcdserverpb.AuthEnableRequest;
-import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
-import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
-import dev.cetera.api.authpb.UserAddOptions;
-import dev.cetera.node.Caller;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.api.authpb.UserAddOptions;
 import dev.cetera.api.ceterapb.ChangeReleaseRequest;
 import dev.cetera.api.ceterapb.ChangeReleaseResponse;
 import dev.cetera.api.ceterapb.MemberRelease;
+import dev.cetera.api.etcdserverpb.AuthEnableRequest;
+import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
+import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cetera.api.etcdserverpb.DowngradeRequest;
 import dev.cetera.api.etcdserverpb.DowngradeRequest.DowngradeAction;
 import dev.cetera.api.etcdserverpb.DowngradeResponse;
@@ -25,6 +24,7 @@ import dev.cetera.cluster.Members;
 import dev.cetera.entry.EntryPayload;
 import dev.cetera.logs.LogLines;
 import dev.cetera.node.Callback;
+import dev.cetera.node.Caller;
 import dev.cetera.node.engine.InMemoryCluster.TestMember;
 import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.node.snapshot.WalHistoryFile;
@@ -238,7 +238,9 @@ class ReleaseChangeTest {
                                     .setName("root")
                                     .setOptions(UserAddOptions.newBuilder().setNoPassword(true))),
                     InternalRaftRequest.newBuilder()
-                            .setAuthUserGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root")),
+                            .setAuthUserGrantRole(AuthUserGrantRoleRequest.newBuilder()
+                                    .setUser("root")
+                                    .setRole("root")),
                     InternalRaftRequest.newBuilder().setAuthEnable(AuthEnableRequest.getDefaultInstance()))) {
                 cluster.leader().engine().proposer().propose(change, Callback.noop());
                 cluster.runUntilIdle();
