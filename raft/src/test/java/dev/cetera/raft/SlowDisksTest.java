@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -124,6 +125,22 @@ class SlowDisksTest {
             leader.isCutOff = true;
             assertThat(cluster.runUntil(() -> !leader.leads(), 60_000)).isLessThan(limit);
         });
+    }
+
+    @Test
+    void whileItSyncsItsVoteAMemberRepliesOnlyToThePreVoteOfItsCandidateAndOnlyAfterwards() {
+        var raft = new Raft(RaftConfig.defaults(1, 1), IsolatedMember.recovered(IsolatedMember.THREE_VOTERS, 0, 1));
+        assertThat(raft.step(IsolatedMember.voteRequest(2, 2, 1, 1))).isNull();
+        var _ = raft.ready();
+        for (long from : List.of(2L, 3L)) {
+            assertThat(raft.step(new Message.VoteRequest(1, from, 3, Message.Campaign.PRE_VOTE, 1, 1)))
+                    .isNull();
+        }
+
+        var ready = raft.ready();
+        assertThat(ready.messages()).isEmpty();
+        assertThat(Objects.requireNonNull(ready.write()).messagesAfterWrite())
+                .containsExactly(new Message.VoteReply(2, 1, 3, Message.VoteKind.PRE_VOTE, true));
     }
 
     /// The hung member may win a pre-vote. The others then campaign when their own timeouts end.

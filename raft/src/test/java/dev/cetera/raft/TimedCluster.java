@@ -137,9 +137,17 @@ final class TimedCluster {
         runUntil(() -> false, millis);
     }
 
-    /// Returns the time until a member leads, or a minute.
+    /// Returns the time until a member leads that no other campaign has overtaken, or at least a minute.
     long awaitLeader() {
-        return runUntil(() -> leader() != null, 60_000);
+        long start = now;
+        while (true) {
+            runUntil(() -> leader() != null, 60_000);
+            long elapsed = now - start;
+            run(2 * TICK);
+            if (leader() != null || elapsed >= 60_000) {
+                return elapsed;
+            }
+        }
     }
 
     @Nullable

@@ -11,9 +11,11 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.SyncDelay;
 import dev.cetera.lab.failover.FailoverCluster;
 import dev.cetera.lab.interop.Ceteractl;
 import dev.cetera.testkit.TestScope;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
@@ -25,6 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class FailoverInteropTest {
     private static final Program CETERA = Program.underTest().withFlags("--initial-cluster-release=3.7");
     private static final String CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
+    private static final String FIRST_SEGMENT = "0000000000000000-0000000000000000.wal";
 
     @RegisterExtension
     final TestScope scope = new TestScope();
@@ -43,6 +46,34 @@ class FailoverInteropTest {
 
         assertThat(victim.get("/metrics").body()).containsPattern("action=\"refused_call\"} [1-9]");
         cluster.awaitConvergence();
+    }
+
+    /// etcd is silent while it syncs, as a leader and as a follower.
+    @Test
+    @Tag("release")
+    void slowDisksKeepAnEtcdLeaderAndReplaceADeadOne() throws Exception {
+        var faults = scope.closing(new FailoverCluster(scope.directory()));
+        var cluster = faults.start(List.of(CETERA, CETERA, Program.etcd("3.7")));
+        var etcd = cluster.member(2);
+        cluster.moveLeader(etcd);
+        long term = cluster.status(etcd).getRaftTerm();
+        for (var member : cluster.members()) {
+            scope.closing(SyncDelay.start(cluster, member, Duration.ofMillis(1600), "member/wal/" + FIRST_SEGMENT));
+        }
+
+        for (int i = 0; i < 5; i++) {
+            Ceteractl.forMember(etcd).runOk("--command-timeout=30s put key value");
+        }
+        assertThat(cluster.status(cluster.member(0)).getRaftTerm()).isEqualTo(term);
+
+        ProcessHandle.of(etcd.pid()).orElseThrow().destroyForcibly();
+        cluster.eventually(
+                "the others commit",
+                () -> Ceteractl.forMember(cluster.member(0))
+                                .run("put key after")
+                                .code()
+                        == 0);
+        assertThat(cluster.status(cluster.member(0)).getRaftTerm()).isBetween(term + 1, term + 3);
     }
 
     @Test
