@@ -22,7 +22,7 @@ public final class Registry {
     private record Child(String labels, Object metric) {}
 
     /// An info metric: a gauge that is always 1 and carries its value in a label.
-    private record Info(String label, Supplier<String> value) {}
+    private record LabelValue(String label, Supplier<String> value) {}
 
     private record Totals(DoubleSupplier sum, DoubleSupplier count) {}
 
@@ -95,7 +95,7 @@ public final class Registry {
 
     /// Registers an info metric. The family has no sample while the value is empty.
     void info(String name, String help, String label, Supplier<String> value) {
-        var _ = add(Type.GAUGE, name, help, new Info(label, value));
+        var _ = add(Type.GAUGE, name, help, new LabelValue(label, value));
     }
 
     /// Registers a gauge whose samples are collected at each scrape.
@@ -177,7 +177,7 @@ public final class Registry {
             }
             return;
         }
-        if (child.metric instanceof Info info) {
+        if (child.metric instanceof LabelValue info) {
             var value = info.value.get();
             if (!value.isEmpty()) {
                 out.append(name).append('{').append(info.label).append("=\"").append(escape(value));

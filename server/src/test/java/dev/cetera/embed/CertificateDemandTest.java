@@ -203,8 +203,9 @@ final class CertificateDemandTest {
 
     private List<String> admitted(MuxListener.Address port) {
         var tls = Objects.requireNonNull(port.security().tls());
-        return callers.keySet().stream()
-                .filter(caller -> catchThrowable(() -> TlsSettingsTest.handshake(tls, callers.get(caller))) == null)
+        return callers.entrySet().stream()
+                .filter(caller -> catchThrowable(() -> TlsSettingsTest.handshake(tls, caller.getValue())) == null)
+                .map(Map.Entry::getKey)
                 .toList();
     }
 }

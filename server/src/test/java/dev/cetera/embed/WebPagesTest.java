@@ -22,8 +22,12 @@ final class WebPagesTest {
     private static final String PAGE = "Host: page.example:2379\r\n";
     private static final String BROWSER = "User-Agent: Mozilla/5.0\r\n";
     private static final String FOREIGN_ORIGIN = "Host: 127.0.0.1\r\nOrigin: https://page.example\r\n";
-    private static final String UPGRADE = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
-            + "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
+    private static final String UPGRADE = """
+            Connection: Upgrade\r
+            Upgrade: websocket\r
+            Sec-WebSocket-Version: 13\r
+            Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r
+            """;
 
     private static final int PEER_PORT = LoopbackPorts.freePort();
     private static final int METRICS_PORT = LoopbackPorts.freePort();

@@ -136,7 +136,7 @@ class LeaseRouterTest {
                 for (int step = 0; step < 10; step++) {
                     for (var member : members) {
                         member.stalledStages.clear();
-                        member.stalledStages.add(Stage.values()[random.nextInt(Stage.values().length)]);
+                        member.stalledStages.add(List.of(Stage.values()).get(random.nextInt(Stage.values().length)));
                         ttlResults.add(timeToLive(member, LEASE));
                         renewals.add(renew(member));
                     }

@@ -43,6 +43,7 @@ final class KeepAliveTokenTest {
     @AutoClose
     private TestServer server;
 
+    @SuppressWarnings("NullAway.Init") // each test opens it at its own release
     private BlockingClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream;
 
     @BeforeEach

@@ -40,16 +40,19 @@ class StopPlannerTest {
         return Requests.NONE.then(reply, "the error");
     }
 
+    private static <T> T anyOf(T[] values, Random random) {
+        return values[random.nextInt(values.length)];
+    }
+
     @Test
     void aRunningMemberStopsExactlyOnRequestOrWithTheLeaseAndEnoughOthers() {
         Seeds.forEach(3000, seed -> {
             var random = new Random(seed * 7919);
-            var voters = Stream.generate(() ->
-                            random.nextInt(3) > 0 ? SERVING : State.values()[random.nextInt(State.values().length)])
+            var voters = Stream.generate(() -> random.nextInt(3) > 0 ? SERVING : anyOf(State.values(), random))
                     .limit(1 + random.nextInt(5))
                     .toList();
             var planner = new StopPlanner(1, random.nextBoolean(), random.nextInt(5) == 0, ELECTION);
-            var reply = random.nextBoolean() ? Reply.GRANTED : Reply.values()[random.nextInt(Reply.values().length)];
+            var reply = random.nextBoolean() ? Reply.GRANTED : anyOf(Reply.values(), random);
             boolean runs = random.nextInt(8) > 0;
 
             var step = planner.next(new Observation(
