@@ -68,21 +68,24 @@ public record Launch(long pid, boolean isCetera, List<String> arguments) {
         var proc = MemberProcess.proc(pid);
         var status = Files.readAllLines(proc.resolve("status"), ISO_8859_1);
         var groups = field(status, "Groups:").stream().map(id -> "+" + id).collect(Collectors.joining(","));
-        var prefix = new ArrayList<>(List.of(
-                "chroot", "--userspec=+0:+" + field(status, "Gid:").get(1), "--groups=" + groups, "/", "nsenter"));
+        var uid = field(status, "Uid:").get(1);
+        var gid = field(status, "Gid:").get(1);
         // Entering a namespace needs a capability that a container may lack, even if it is the caller's own.
+        var namespaces = new ArrayList<String>();
         if (!sharesNamespace(proc, "mnt")) {
-            prefix.add("--mount");
+            namespaces.add("--mount");
         }
         if (!sharesNamespace(proc, "pid")) {
-            prefix.add("--pid");
+            namespaces.add("--pid");
         }
-        prefix.addAll(List.of(
-                "--target=" + pid,
-                "--root",
-                "--wd",
-                "--setuid=" + field(status, "Uid:").get(1),
-                "--"));
+        if (namespaces.isEmpty()) { // which the nsenter of Debian 13 refuses
+            var directory = "--chdir=" + proc.resolve("cwd");
+            var user = "--userspec=+" + uid + ":+" + gid;
+            return List.of("env", directory, "chroot", "--skip-chdir", user, "--groups=" + groups, "/");
+        }
+        var prefix = new ArrayList<>(List.of("chroot", "--userspec=+0:+" + gid, "--groups=" + groups, "/", "nsenter"));
+        prefix.addAll(namespaces);
+        prefix.addAll(List.of("--target=" + pid, "--root", "--wd", "--setuid=" + uid, "--"));
         return prefix;
     }
 
