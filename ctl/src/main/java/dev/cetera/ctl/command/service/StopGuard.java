@@ -1,5 +1,7 @@
 package dev.cetera.ctl.command.service;
 
+import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthUserListRequest;
@@ -70,17 +72,25 @@ final class StopGuard {
 
     /// Ends a plan that is only printed with what the stop would meet now. With `--yes`, the voters are checked
     /// after the lease instead, because an earlier move may be restarting one.
-    void predict(Permit preview) throws CommandException {
+    void predict(Permit preview) throws CommandException, IOException {
         if (move.session().flags().isTrue("yes")) {
             return;
         }
-        if (!(preview.step() instanceof Step.RequestLease)) {
+        if (!(preview.step() instanceof Step.RequestLease(var url))) {
             move.progress().line("It goes on without the lease, because " + preview.whyNoLease() + ".");
             return;
         }
         var objection = planner.objection(preview.health());
         if (objection.isPresent()) {
             throw Move.refusal(objection.get());
+        }
+        try (var client = connect()) {
+            var alarms = client.call(url, MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance());
+            if (alarms.getAlarmsCount() > 0) {
+                throw Move.refusal(StopPlanner.alarmRefusal(alarms.getAlarms(0).getAlarm().name()));
+            }
+        } catch (RpcException _) {
+            // The request for the lease will meet the cause.
         }
     }
 

@@ -78,10 +78,11 @@ record StopPlanner(long memberId, boolean needsAllVoters, boolean withoutCheck, 
                 .isPresent()) {
             return new Step.Refuse("the member has diverged, and etcd would serve its wrong data; replace the member");
         }
-        if (withoutCheck) {
+        var accessFailure = accessFailure(seen);
+        // The doctor of a take-over examines the data through the cluster, and so needs access to it.
+        if (withoutCheck && !(needsAllVoters && accessFailure.isPresent())) {
             return new Step.StopOnRequest();
         }
-        var accessFailure = accessFailure(seen);
         if (accessFailure.isPresent()) {
             return new Step.Refuse("cannot examine the cluster: " + accessFailure.get());
         }
@@ -89,7 +90,7 @@ record StopPlanner(long memberId, boolean needsAllVoters, boolean withoutCheck, 
             return objection(health).<Step>map(Step.Refuse::new).orElseGet(Step.StopWithLease::new);
         }
         if (requests.last() == Reply.ALARM) {
-            return new Step.Refuse("an alarm prevents the lease: " + requests.failure() + ". " + OVERRIDE);
+            return new Step.Refuse(alarmRefusal(requests.failure()));
         }
         var voters = health.servingVoters();
         if (seen.waited().compareTo(electionTime) > 0 && requests.failures() >= voters.size()) {
@@ -99,6 +100,10 @@ record StopPlanner(long memberId, boolean needsAllVoters, boolean withoutCheck, 
                 ? new Step.Wait("no voter serves")
                 : new Step.RequestLease(
                         voters.get(requests.failures() % voters.size()).url());
+    }
+
+    static String alarmRefusal(String cause) {
+        return "an alarm prevents the lease: " + cause + ". " + OVERRIDE;
     }
 
     private static Optional<String> accessFailure(Observation seen) {
@@ -131,10 +136,12 @@ record StopPlanner(long memberId, boolean needsAllVoters, boolean withoutCheck, 
             saw.add(seen.requests().failure());
         }
         var report = "no voter has granted the lease in " + seen.waited().toSeconds() + " s: " + String.join("; ", saw);
-        return health.members().isEmpty()
-                ? "cannot examine the cluster, and " + report + ". If it needs TLS or a login, check " + TLS_FLAGS
-                        + ", and --user. " + OVERRIDE
-                : report + ". " + OVERRIDE;
+        if (!health.members().isEmpty()) {
+            return report + ". " + OVERRIDE;
+        }
+        boolean isSilent = health.endpoints().stream().allMatch(endpoint -> endpoint.state() == Endpoint.State.SILENT);
+        return "cannot examine the cluster, and " + report + ". Add the other voters to --endpoints. "
+                + (isSilent ? "If it needs TLS, check " + TLS_FLAGS + ". " : "") + OVERRIDE;
     }
 
     /// Returns why the state of the voters forbids the stop of the running member.

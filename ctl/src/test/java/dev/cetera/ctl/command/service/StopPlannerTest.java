@@ -67,9 +67,12 @@ class StopPlannerTest {
             boolean isEnough = planner.needsAllVoters()
                     ? serving == voters.size()
                     : serving > 0 && (voters.size() <= 2 || others > voters.size() / 2);
+            boolean lacksAccess = reply == Reply.DENIED
+                    || voters.getFirst() == REJECTED
+                    || (serving == 0 && voters.contains(State.DENIED));
             boolean mayStop = runs && voters.getFirst() != DIVERGED;
             assertThat(step instanceof Step.GoOn).isEqualTo(!runs);
-            assertThat(step instanceof Step.StopOnRequest).isEqualTo(mayStop && planner.withoutCheck());
+            assertThat(step instanceof Step.StopOnRequest).isEqualTo(mayStop && planner.withoutCheck() && !(planner.needsAllVoters() && lacksAccess));
             assertThat(step instanceof Step.StopWithLease)
                     .isEqualTo(mayStop
                             && !planner.withoutCheck()
@@ -84,7 +87,7 @@ class StopPlannerTest {
         assertThat(next(Requests.NONE, ELECTION, NO_LEADER, NO_LEADER, SILENT)).isInstanceOf(Step.Wait.class);
         assertThat(refusal(next(Requests.NONE, LATER, NO_LEADER, NO_LEADER, SILENT)))
                 .contains("url2: NO_LEADER", "url3: SILENT", "--without-check");
-        assertThat(refusal(next(Requests.NONE, LATER, SILENT))).contains("url1: SILENT", "--cert", "--without-check");
+        assertThat(refusal(next(Requests.NONE, LATER, SILENT))).contains("url1: SILENT", "--endpoints", "--cert", "--without-check");
     }
 
     @Test

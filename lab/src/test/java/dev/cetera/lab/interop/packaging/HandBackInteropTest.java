@@ -187,6 +187,7 @@ class HandBackInteropTest {
                 () -> sandbox.run("printf %0100000d 0 | etcdctl put filler || etcdctl alarm list")
                         .contains("NOSPACE"));
 
+        unit.assertRefuses("hand-back", "NOSPACE", "--without-check");
         unit.assertRefuses("hand-back --yes", "database space exceeded", "--without-check");
         assertThat(unit.handBack("--without-check")).contains("may cost the quorum", "Not verified: ");
 
