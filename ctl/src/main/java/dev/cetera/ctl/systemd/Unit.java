@@ -3,12 +3,14 @@ package dev.cetera.ctl.systemd;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.golang.GoStrconv;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
@@ -64,16 +66,30 @@ public record Unit(String id) {
         return running.stream().sorted().toList();
     }
 
-    /// Returns the paths of the mounts that this unit needs, and that may be missing while it is stopped.
+    /// Returns the paths of the mounts that this unit needs, and that may be missing while it is stopped. It omits
+    /// those that would start it.
     public List<String> volatileMounts() throws CommandException, InterruptedException {
         var paths = new ArrayList<String>();
         for (var name : state().requiredMounts()) {
             var mount = new Unit(name).state();
-            if (!mount.staysMounted() && !List.of("", "/").contains(mount.text("Where"))) {
+            if (!mount.staysMounted()
+                    && !mount.requires(id)
+                    && !List.of("", "/").contains(mount.text("Where"))) {
                 paths.add(mount.text("Where"));
             }
         }
         return paths;
+    }
+
+    /// Returns the mount above a directory that stops with this unit and cannot start without it, if there is one.
+    public Optional<String> boundMount(Path directory) throws CommandException, InterruptedException {
+        for (var name : state().requiredMounts()) {
+            var mount = new Unit(name).state();
+            if (mount.requires(id) && directory.startsWith(mount.text("Where"))) {
+                return Optional.of(name);
+            }
+        }
+        return Optional.empty();
     }
 
     /// Mounts a path, and keeps it needed by a transient unit that ends with this process, also after a crash.

@@ -166,6 +166,10 @@ public record UnitState(Map<String, List<String>> properties) {
                 && !text("StopWhenUnneeded").equals("yes");
     }
 
+    boolean requires(String unit) {
+        return words("Requires").contains(unit) || words("BindsTo").contains(unit);
+    }
+
     List<String> directDependents() {
         return DEPENDENTS.stream().flatMap(name -> words(name).stream()).toList();
     }

@@ -51,6 +51,11 @@ record HandBack(Move move, Progress progress) {
             move.holdMounts();
         }
         var files = MemberFiles.find(move.session().flags(), process, move.unfinished());
+        var mount = move.unit().boundMount(files.directory().path());
+        if (mount.isPresent()) {
+            throw Move.refusal("the data cannot be checked while the member is stopped, because " + mount.get()
+                    + " requires " + move.unit() + ". Change that to PartOf=, and run 'systemctl daemon-reload'");
+        }
         if (process != null) {
             var _ = move.endpointOf(process);
         } else if (Journal.showsMissingData(move.unit(), files.directory(), null)) {

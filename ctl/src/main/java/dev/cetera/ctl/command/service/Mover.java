@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Carries out the steps that the [MovePlanner] chooses. It is used once. Confined to the command's thread.
 final class Mover {
+    private static final String REPEAT = "; repeat the command";
+
     /// The part of a command that follows its first permit.
     interface Preparation {
         /// Returns the record of the move.
@@ -104,7 +106,7 @@ final class Mover {
         }
         var state = move.unit().state();
         if (state.isStopping() || MemberProcess.find(state).isEmpty()) {
-            throw Move.memberDown(failure + ". Repeat the command");
+            throw Move.memberDown(failure.endsWith(REPEAT) ? failure : failure + REPEAT);
         }
         if (!hasStopped && (target == Program.CETERA || move.unfinished() == null)) {
             if (target == Program.CETERA && !hadDropIn) {
@@ -140,7 +142,7 @@ final class Mover {
             }
             case FALL_BACK -> throw fallBack(state.goal());
             case REFUSE -> throw Move.refusal(String.join(". ", failures));
-            case YIELD -> throw Move.failure(move.unit() + " has stopped or started meanwhile; repeat the command");
+            case YIELD -> throw Move.failure(move.unit() + " has stopped or started meanwhile" + REPEAT);
             case LEAVE_DOWN -> throw Move.memberDown(String.join(". ", failures));
         }
         return Result.DONE;

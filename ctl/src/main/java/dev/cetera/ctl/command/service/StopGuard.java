@@ -1,11 +1,11 @@
 package dev.cetera.ctl.command.service;
 
-import dev.cetera.api.etcdserverpb.AlarmRequest;
-import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthUserListRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrpc;
+import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.ctl.command.service.StopPlanner.Observation;
 import dev.cetera.ctl.command.service.StopPlanner.Reply;
 import dev.cetera.ctl.command.service.StopPlanner.Requests;
@@ -87,7 +87,8 @@ final class StopGuard {
         try (var client = connect()) {
             var alarms = client.call(url, MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance());
             if (alarms.getAlarmsCount() > 0) {
-                throw Move.refusal(StopPlanner.alarmRefusal(alarms.getAlarms(0).getAlarm().name()));
+                throw Move.refusal(
+                        StopPlanner.alarmRefusal(alarms.getAlarms(0).getAlarm().name()));
             }
         } catch (RpcException _) {
             // The request for the lease will meet the cause.

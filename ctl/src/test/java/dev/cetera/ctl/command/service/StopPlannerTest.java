@@ -72,7 +72,8 @@ class StopPlannerTest {
                     || (serving == 0 && voters.contains(State.DENIED));
             boolean mayStop = runs && voters.getFirst() != DIVERGED;
             assertThat(step instanceof Step.GoOn).isEqualTo(!runs);
-            assertThat(step instanceof Step.StopOnRequest).isEqualTo(mayStop && planner.withoutCheck() && !(planner.needsAllVoters() && lacksAccess));
+            assertThat(step instanceof Step.StopOnRequest)
+                    .isEqualTo(mayStop && planner.withoutCheck() && !(planner.needsAllVoters() && lacksAccess));
             assertThat(step instanceof Step.StopWithLease)
                     .isEqualTo(mayStop
                             && !planner.withoutCheck()
@@ -87,7 +88,8 @@ class StopPlannerTest {
         assertThat(next(Requests.NONE, ELECTION, NO_LEADER, NO_LEADER, SILENT)).isInstanceOf(Step.Wait.class);
         assertThat(refusal(next(Requests.NONE, LATER, NO_LEADER, NO_LEADER, SILENT)))
                 .contains("url2: NO_LEADER", "url3: SILENT", "--without-check");
-        assertThat(refusal(next(Requests.NONE, LATER, SILENT))).contains("url1: SILENT", "--endpoints", "--cert", "--without-check");
+        assertThat(refusal(next(Requests.NONE, LATER, SILENT)))
+                .contains("url1: SILENT", "--endpoints", "--cert", "--without-check");
     }
 
     @Test

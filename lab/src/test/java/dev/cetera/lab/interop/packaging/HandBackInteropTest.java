@@ -231,6 +231,13 @@ class HandBackInteropTest {
         unit.handBack();
 
         unit.takeOver();
+        sandbox.run("""
+                mkdir /etc/systemd/system/srv-data.mount.d
+                printf '%s\\n' [Unit] BindsTo=etcd.service >/etc/systemd/system/srv-data.mount.d/bound.conf
+                systemctl daemon-reload
+                """);
+        unit.assertRefuses("hand-back --yes", "srv-data.mount requires etcd.service", "PartOf=");
+        sandbox.run("rm -r /etc/systemd/system/srv-data.mount.d && systemctl daemon-reload");
         service.stop();
         service.await(
                 "the unmount", () -> sandbox.start("test -e /srv/data/member").exitCode() != 0);
