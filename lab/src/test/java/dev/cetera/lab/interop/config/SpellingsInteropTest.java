@@ -107,7 +107,10 @@ class SpellingsInteropTest {
             both | --advertise-client-urls=HTTP://Localhost.:0{c},_http://[::1%25lo]:{c},http://[::ffff:7f00:1]:{c},http://localhost:,unix://a,unix://{dir}/a,unix://a |
             both | --initial-advertise-peer-urls=http://[::1]:{p},http://127.0.0.1:{a},http://[::1%25lo]:{b},HTTP://127.0.0.1:{d} --initial-cluster=m=http://[0:0:0:0:0:0:0:1]:{p},,m=http://[::FFFF:127.0.0.1]:{a},m=http://[0::1%25lo]:{b},m=_http://127.0.0.1:0{d}, |
             both | --listen-peer-urls=unix://peer --initial-advertise-peer-urls=unix://peer,unix://{dir}/peer --initial-cluster=m=unix://peer,m=unix://{dir}/peer | {dir}/peer
-            ours | --listen-client-urls=http://127.0.0.1:{c},http://127.0.0.01:{a},http://[127.0.0.1]:{b},http://[::1%251]:{d} --advertise-client-urls=http://:{c} | 127.0.0.1:{a} 127.0.0.1:{b} ::1:{d}
+            ours | --listen-client-urls=http://127.0.0.1:{c},http://[127.0.0.1]:{b},http://[::1%251]:{d} --advertise-client-urls=http://:{c} | 127.0.0.1:{b} ::1:{d}
+            none | --listen-client-urls=http://127.0.0.1:{c},http://127.0.0.01:{a} |
+            none | --listen-client-urls=http://127.0.0.1:{c},http://127.1:{a} |
+            none | --listen-client-urls=http://127.0.0.1:{c},http://0:{a} |
             none | --initial-cluster=m=http://[::1]:{p} |
             none | --listen-client-urls=http://127.0.0.1:{c}/ |
             none | --listen-client-urls=http://:{c} |
