@@ -1,5 +1,6 @@
 package dev.cetera.launcher;
 
+import java.io.IOException;
 import static dev.cetera.testkit.Await.await;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -35,6 +36,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -44,8 +46,15 @@ class RevocationTest {
     private static final String VERSION = "GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n";
     private static final String WATCH = "POST /v3beta/watch HTTP/1.1\r\nHost: localhost\r\nContent-Length: 33\r\n\r\n"
             + "{\"create_request\":{\"key\":\"aw==\"}}";
-    private static final String WEB_SOCKET = "GET /v3beta/watch HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\n"
-            + "Connection: Upgrade\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n";
+    private static final String WEB_SOCKET = """
+            GET /v3beta/watch HTTP/1.1\r
+            Host: localhost\r
+            Upgrade: websocket\r
+            Connection: Upgrade\r
+            Sec-WebSocket-Version: 13\r
+            Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r
+            \r
+            """;
 
     @RegisterExtension
     final TestScope scope = new TestScope();
@@ -57,9 +66,13 @@ class RevocationTest {
     private int grpcProxyPort;
     private int v2ProxyPort;
 
+    @BeforeEach
+    void createCa() throws IOException {
+        ca = new TestCa(scope.directory(), "ca");
+    }
+
     @Test
     void aChangedCrlClosesExactlyTheConnectionsThatItRevokes() throws Exception {
-        ca = new TestCa(scope.directory(), "ca");
         var alice = ca.sign("alice", CertificateSpec.of("alice"));
         var bob = ca.sign("bob", CertificateSpec.of("bob"));
         startServers();
