@@ -100,6 +100,10 @@ public final class HostScheduler {
         backendStalledUntil = eventQueue.now() + nanos;
     }
 
+    public boolean hadSlowWalSince(long nanos) {
+        return isWalStalled() || Math.max(walStalledUntil, slowUntil) > Math.max(nanos, 0);
+    }
+
     boolean isWalStalled() {
         return eventQueue.now() < walStalledUntil || host.diskConditions.delays(Stage.WAL);
     }

@@ -470,7 +470,9 @@ public final class Invariants implements LogView.Listener {
             prefix.voters = voters;
             return;
         }
-        long windowStart = eventQueue.now() - STEP_DOWN_TIMEOUT;
+        // A leader with slow syncs passes two more checks, because its followers may be etcd and as slow.
+        boolean hadSlowWal = host.scheduler.hadSlowWalSince(eventQueue.now() - 2 * STEP_DOWN_TIMEOUT);
+        long windowStart = eventQueue.now() - (hadSlowWal ? 2 : 1) * STEP_DOWN_TIMEOUT;
         if (windowStart <= Math.max(prefix.leaderSince, host.scheduler.awakeSince())) {
             return;
         }
