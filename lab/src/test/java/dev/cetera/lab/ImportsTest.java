@@ -65,8 +65,8 @@ class ImportsTest {
             // Proxies have no member.
             "proxy\\..*", "embed|node.*|apply|mvcc|watch|v2|raft|wal|snap|bolt",
             // Leaves of the server.
-            "config|logs", "(?!golang|version).*",
-            "loop|memory|tls|metrics", "(?!x509|ca|golang|version|disk|heap|config|logs).*");
+            "config|logs", "(?!endpoint|golang|version).*",
+            "loop|memory|tls|metrics", "(?!x509|ca|endpoint|golang|version|disk|heap|config|logs).*");
 
     private static final Pattern REFERENCE = Pattern.compile("\\bdev\\.cetera\\.((?:[a-z0-9]+\\.)+)[A-Z]");
 

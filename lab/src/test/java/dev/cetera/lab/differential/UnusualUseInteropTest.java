@@ -78,6 +78,7 @@ class UnusualUseInteropTest {
                 "--cert-file=" + CERTIFICATE,
                 "--key-file=" + KEY,
                 "--client-cert-auth",
+                "--trusted-ca-file=" + CERTIFICATE,
                 "--client-crl-file=" + crl,
                 "--cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
                 "--peer-trusted-ca-file=" + Files.createFile(scope.directory().resolve("empty.pem")),
