@@ -1,6 +1,5 @@
 package dev.cetera.launcher;
 
-import java.io.IOException;
 import static dev.cetera.testkit.Await.await;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -25,6 +24,7 @@ import dev.cetera.tls.TlsPolicy;
 import io.grpc.CallOptions;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.time.Duration;

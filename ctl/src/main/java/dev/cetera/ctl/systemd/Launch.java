@@ -86,7 +86,7 @@ public record Launch(long pid, boolean isCetera, List<String> arguments) {
         var prefix = new ArrayList<>(List.of("chroot", "--userspec=+0:+" + gid, "--groups=" + groups, "/", "nsenter"));
         prefix.addAll(namespaces);
         prefix.addAll(List.of("--target=" + pid, "--root", "--wd", "--setuid=" + uid, "--"));
-        return prefix;
+        return List.copyOf(prefix);
     }
 
     /// Returns whether a process, given by its directory in `/proc`, is in this one's namespace of a type.
