@@ -22,7 +22,7 @@ final class DiskMonitor {
 
     private record Write(long sequence, boolean needsSync, long startNanos) {}
 
-    /// Syncs that exceed the election timeout, so that this member's votes would come too late.
+    /// Syncs that exceed the election timeout, so that an election that needs this member takes seconds.
     final OverdueSyncs overdueSyncs;
 
     private final ArrayDeque<Write> pending = new ArrayDeque<>();
