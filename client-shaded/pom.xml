@@ -63,6 +63,10 @@
                   <shadedPattern>dev.cetera.shaded.io.perfmark</shadedPattern>
                 </relocation>
                 <relocation>
+                  <pattern>org.snakeyaml</pattern>
+                  <shadedPattern>dev.cetera.shaded.org.snakeyaml</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>com.google</pattern>
                   <shadedPattern>dev.cetera.shaded.com.google</shadedPattern>
                   <excludes>

@@ -7,6 +7,7 @@ module dev.cetera.api {
     requires transitive io.grpc.stub;
     requires transitive com.google.common;
     requires java.naming;
+    requires org.snakeyaml.engine;
     requires static org.jspecify;
 
     exports dev.cetera.api;
@@ -19,6 +20,8 @@ module dev.cetera.api {
     exports dev.cetera.api.v3electionpb;
     exports dev.cetera.api.v3lockpb;
     exports dev.cetera.endpoint to
+            dev.cetera.client;
+    exports dev.cetera.text to
             dev.cetera.client;
     exports dev.cetera.x509 to
             dev.cetera.client;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class ImportsTest {
     /// Every package of the main sources. A package may import only those that come before it.
     private static final List<String> ORDER = List.of("""
-            testkit api x509 endpoint prometheus golang version ca crypto raft
+            testkit api text x509 endpoint prometheus golang version ca crypto raft
             disk bolt raftpb wal snap
             heap scan schema index index.load mvcc watch lease auth entry v2 cluster recovery apply
             client.call client.transport client.raw
@@ -65,8 +65,8 @@ class ImportsTest {
             // Proxies have no member.
             "proxy\\..*", "embed|node.*|apply|mvcc|watch|v2|raft|wal|snap|bolt",
             // Leaves of the server.
-            "config|logs", "(?!endpoint|golang|version).*",
-            "loop|memory|tls|metrics", "(?!x509|ca|endpoint|golang|version|disk|heap|config|logs).*");
+            "config|logs", "(?!text|endpoint|golang|version).*",
+            "loop|memory|tls|metrics", "(?!text|x509|ca|endpoint|golang|version|disk|heap|config|logs).*");
 
     private static final Pattern REFERENCE = Pattern.compile("\\bdev\\.cetera\\.((?:[a-z0-9]+\\.)+)[A-Z]");
 

@@ -3,6 +3,7 @@ package dev.cetera.config;
 import dev.cetera.config.FlagValues.BadLiteral;
 import dev.cetera.config.Note.Level;
 import dev.cetera.golang.GoStrconv;
+import dev.cetera.text.TextFiles;
 import dev.cetera.version.Product;
 import dev.cetera.version.Releases;
 import java.io.IOException;
@@ -238,7 +239,7 @@ final class FlagReader {
         // The mode has a default on the command line, but not in a file.
         flags.putDefault(MemberSetting.AUTO_COMPACTION_MODE.name(), "");
         try {
-            var text = YamlDocument.decode(Files.readAllBytes(Path.of(path)));
+            var text = TextFiles.decode(Files.readAllBytes(Path.of(path)));
             if (ConfigFile.isEnvironmentFile(text)) {
                 throw conflict(path + " is a file of environment variables, not YAML: load it into the environment"
                         + " (EnvironmentFile= in a systemd unit) and omit --config-file");
@@ -263,8 +264,7 @@ final class FlagReader {
         } catch (AccessDeniedException _) {
             throw conflict("open " + path + ": permission denied");
         } catch (CharacterCodingException _) {
-            throw conflict("error converting YAML to JSON: yaml: " + path
-                    + " is neither UTF-8 nor UTF-16 with a byte order mark");
+            throw conflict("error converting YAML to JSON: yaml: " + path + " " + TextFiles.NOT_TEXT);
         } catch (InvalidPathException _) {
             throw conflict("open " + path + ": invalid argument");
         } catch (IOException e) {

@@ -3,9 +3,6 @@ package dev.cetera.config;
 import dev.cetera.config.FlagValues.BadLiteral;
 import java.math.BigDecimal;
 import java.math.BigInteger;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -72,16 +69,6 @@ final class YamlDocument {
         record Sequence(List<Value> items) implements Value {}
 
         record Mapping(Map<String, Value> fields) implements Value {}
-    }
-
-    /// Decodes a file as YAML prescribes: as UTF-16 if it begins with that byte order mark, and otherwise as UTF-8. The
-    /// mark is removed.
-    static String decode(byte[] bytes) throws CharacterCodingException {
-        int byteOrderMark = bytes.length < 2 ? 0 : (bytes[0] & 0xff) << 8 | (bytes[1] & 0xff);
-        var charset =
-                byteOrderMark == 0xfeff || byteOrderMark == 0xfffe ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
-        var text = charset.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-        return text.startsWith("\uFEFF") ? text.substring(1) : text;
     }
 
     /// Parses the first document in `text`.
