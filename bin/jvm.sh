@@ -230,7 +230,7 @@ backup_jars() {
 # the search for service providers opens it. The AOT cache stays valid when its class path is extended.
 add_backup_jars() {
   case " $* ${CETERACTL_CLUSTER_CA:+ca} ${ETCDCTL_CLUSTER_CA:+ca} " in
-    *' backup '* | *' snapshot '* | *' ca '* | *' recover '* | *' --cluster-ca'*) class_path+=$(backup_jars) ;;
+    *' backup '* | *' snapshot '* | *' ca '* | *' recover '* | *' --cluster-ca'* | *' --from '* | *' --from='*) class_path+=$(backup_jars) ;;
   esac
 }
 

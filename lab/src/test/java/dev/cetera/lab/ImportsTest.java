@@ -27,7 +27,7 @@ class ImportsTest {
             console.value console.service console
             ctl.print ctl.line ctl.rpc ctl.check ctl.snapshot
             ctl.backup.store ctl.backup ctl.backup.archive ctl.backup.record ctl.backup.revert
-            ctl.migrate ctl.session ctl.doctor ctl.health ctl.systemd
+            ctl.migrate ctl.session ctl.past ctl.doctor ctl.health ctl.systemd
             ctl.command.auth ctl.command.cluster ctl.command.concurrency ctl.command.kv ctl.command.service
             ctl.command.storage
             ctl.command ctl.v2 ctl

@@ -1,6 +1,8 @@
 package dev.cetera.ctl.backup;
 
+import dev.cetera.ctl.snapshot.KeyHistory;
 import dev.cetera.disk.Disk;
+import dev.cetera.schema.Revision;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -164,6 +166,33 @@ public record Chain(String location, int number, List<BaseSnapshot> snapshots, L
         }
         if (isLastSegmentMissing() || reachedRevision < lastRevision()) {
             throw missingSegmentError(reachedRevision);
+        }
+    }
+
+    /// Passes the changes after `afterRevision` and up to `maxRevision` to `rows`, as rows of the key bucket.
+    ///
+    /// @throws DamagedLogException if the log does not reach that revision
+    public void readRows(Disk disk, long afterRevision, long maxRevision, KeyHistory.RowVisitor rows)
+            throws IOException {
+        var log = new LogVisitor() {
+            long reachedRevision = afterRevision;
+
+            @Override
+            public void change(long revision, int sub, boolean delete, byte[] row) throws IOException {
+                rows.accept(delete ? Revision.tombstoneKey(revision, sub) : Revision.putKey(revision, sub), row);
+            }
+
+            @Override
+            public boolean endOfRevision(long revision, long receivedMillis, long completeMillis) {
+                reachedRevision = revision;
+                return revision < maxRevision;
+            }
+        };
+        if (maxRevision > afterRevision) {
+            read(disk, afterRevision, log);
+        }
+        if (log.reachedRevision < maxRevision) {
+            throw missingSegmentError(log.reachedRevision);
         }
     }
 

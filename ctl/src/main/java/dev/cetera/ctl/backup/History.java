@@ -75,27 +75,11 @@ final class History implements Closeable {
                 rows.accept(new Row(++scannedRows, revisionKey, value));
             });
         }
-        var log = new LogVisitor() {
-            long reachedRevision = base.revision();
-
-            @Override
-            public void change(long revision, int sub, boolean delete, byte[] row) throws IOException {
-                var revisionKey = delete ? Revision.tombstoneKey(revision, sub) : Revision.putKey(revision, sub);
-                rows.accept(new Row(++scannedRows, revisionKey, row));
-            }
-
-            @Override
-            public boolean endOfRevision(long revision, long receivedMillis, long completeMillis) {
-                reachedRevision = revision;
-                return revision < maxRevision;
-            }
-        };
-        if (maxRevision > base.revision()) {
-            chain.read(disk, base.revision(), log);
-        }
-        if (log.reachedRevision < maxRevision) {
-            throw chain.missingSegmentError(log.reachedRevision);
-        }
+        chain.readRows(
+                disk,
+                base.revision(),
+                maxRevision,
+                (revisionKey, value) -> rows.accept(new Row(++scannedRows, revisionKey, value)));
     }
 
     @Override

@@ -5,7 +5,6 @@ import dev.cetera.bolt.Bolt;
 import dev.cetera.bolt.BoltOptions;
 import dev.cetera.ctl.backup.store.FileStreams;
 import dev.cetera.ctl.backup.store.WrongIdentityException;
-import dev.cetera.ctl.snapshot.ScratchFile;
 import dev.cetera.ctl.snapshot.ScratchTable;
 import dev.cetera.ctl.snapshot.SnapshotFile;
 import dev.cetera.disk.CorruptionException;
@@ -75,24 +74,10 @@ public final class Replay {
         return new Replay(disk, point, base, options).apply(file);
     }
 
-    /// Passes the encoded key-value of each key that exists at a point to `keys`, without building a backend.
+    /// Returns the first of a point's snapshots that is intact.
     ///
-    /// @param scratch a directory for temporary files
-    public static void forEachKey(
-            Disk disk, RestorePoint point, Path scratch, Consumer<String> warnings, ScratchFile.Visitor keys)
-            throws IOException {
-        try (var history = new History(disk, point.chain(), intactBase(disk, point, warnings), scratch)) {
-            history.advanceTo(point.revision());
-            history.scan(point.revision(), row -> {
-                if (row.value().length > 0 && history.isLive(row)) {
-                    keys.accept(row.value());
-                }
-            });
-        }
-    }
-
-    private static BaseSnapshot intactBase(Disk disk, RestorePoint point, Consumer<String> warnings)
-            throws IOException {
+    /// @param warnings receives a message for each damaged snapshot that is skipped
+    public static BaseSnapshot intactBase(Disk disk, RestorePoint point, Consumer<String> warnings) throws IOException {
         // A damaged age header looks like a wrong key, so the key is only blamed if it opens no snapshot.
         var identityErrors = new ArrayList<WrongIdentityException>();
         for (var base : point.bases()) {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A revision of a chain to restore. Immutable.
 ///
-/// @param bases the snapshots that it can be replayed from, newest first
+/// @param bases the snapshots that it can be replayed from, in the order of preference; at first, newest first
 /// @param completeAt for a point chosen by time, the instant after which changes may be missing; null if none can be
 ///     missing
 public record RestorePoint(
@@ -98,6 +98,19 @@ public record RestorePoint(
                     + search.lastRevision);
         }
         return new RestorePoint(chain, search.lastRevision, bases, completeTime.isBefore(time) ? completeTime : null);
+    }
+
+    /// Returns the same point, preferring the oldest snapshot from which the log is unbroken.
+    public RestorePoint oldestFirst() {
+        long unbrokenFrom = chain.ranges().stream()
+                .mapToLong(Chain.Range::firstRevision)
+                .filter(first -> first <= bases.getFirst().revision())
+                .max()
+                .orElseThrow();
+        var unbroken = bases.reversed().stream()
+                .filter(base -> base.revision() >= unbrokenFrom)
+                .toList();
+        return new RestorePoint(chain, revision, unbroken, completeAt);
     }
 
     private static String describe(List<Chain> chains) {

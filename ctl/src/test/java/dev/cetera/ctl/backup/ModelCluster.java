@@ -122,6 +122,23 @@ public final class ModelCluster {
         return database;
     }
 
+    /// Returns a backend without a hash, with all rows up to a revision and a compaction that has not removed any yet.
+    public byte[] backendBytes(long revision, long compactRevision) throws IOException {
+        return backend(revision, compactRevision).bytes(DB);
+    }
+
+    /// Records a continuous backup from the first of some snapshots to the last revision.
+    public void backUp(Disk disk, Path directory, long... snapshotRevisions) throws IOException {
+        try (var writer = BackupWriter.open(disk, directory, _ -> {})) {
+            writer.startChain(ID, position(snapshotRevisions[0]));
+            for (long revision : snapshotRevisions) {
+                appendLog(writer, revision);
+                var _ = snapshot(disk, directory, writer);
+            }
+            appendLog(writer, revision());
+        }
+    }
+
     /// Returns what `HashKV` gives, by the code of the `hashkv` command.
     public RecordedHash hash(long revision, long compactRevision) throws IOException {
         var scratch = Path.of(System.getProperty("java.io.tmpdir"));

@@ -4,15 +4,14 @@ import static dev.cetera.ctl.command.storage.BackupVerify.pluralize;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
-import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.ctl.backup.BackupException;
-import dev.cetera.ctl.backup.Histories;
-import dev.cetera.ctl.backup.Replay;
+import dev.cetera.ctl.backup.RestorePoint;
 import dev.cetera.ctl.backup.SegmentHeader;
 import dev.cetera.ctl.backup.revert.LivePrefix;
 import dev.cetera.ctl.backup.revert.RevertPlan;
 import dev.cetera.ctl.backup.revert.Reverter;
 import dev.cetera.ctl.backup.revert.Step;
+import dev.cetera.ctl.print.RangeEnds;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
@@ -59,8 +58,7 @@ final class BackupRevert {
 
     private void revert(RestoreTarget restoreTarget) throws CommandException, IOException {
         try (var plan = new RevertPlan(cluster, session.terminal().temporaryDirectory())) {
-            long revision =
-                    session.flags().isSet("from") ? readBackup(restoreTarget, plan) : readHistory(restoreTarget, plan);
+            long revision = session.flags().isSet("from") ? readSource(plan) : readHistory(restoreTarget, plan);
             plan.compare();
             if (plan.hasNoKeys()) {
                 session.warn("Warning: no key starts with " + GoStrconv.quote(prefix) + ", at revision " + revision
@@ -90,9 +88,14 @@ final class BackupRevert {
         }
     }
 
-    private long readBackup(RestoreTarget restoreTarget, RevertPlan plan) throws CommandException, IOException {
-        var source = BackupSource.open(session);
-        var point = restoreTarget.resolve(source.disk(), source.catalog());
+    private long readSource(RevertPlan plan) throws CommandException, IOException {
+        var source = PastSource.open(session, 0);
+        source.point().ifPresent(this::describeBackup);
+        source.forEachKey(prefix, RangeEnds.prefixEnd(prefix), plan::addPast);
+        return source.revision();
+    }
+
+    private void describeBackup(RestorePoint point) {
         long liveClusterId = cluster.clusterId();
         long recordedClusterId =
                 point.chain().header().map(SegmentHeader::clusterId).orElse(liveClusterId);
@@ -100,22 +103,9 @@ final class BackupRevert {
             session.warn("Warning: the backup is of cluster " + Long.toHexString(recordedClusterId)
                     + ", and the endpoints belong to cluster " + Long.toHexString(liveClusterId));
         }
-        // The cluster ID does not show this: an emptied cluster keeps it, and counts the same revisions again.
-        if (!new Histories(source.catalog()).isCurrent(point.chain())) {
-            session.warn("Warning: revision " + point.revision() + " is that of chain "
-                    + point.chain().number() + ", which another history has followed");
-        }
         if (point.completeAt() != null) {
             session.println("Changes made after " + point.completeAt() + " may be reverted too.");
         }
-        var scratch = session.terminal().temporaryDirectory();
-        Replay.forEachKey(source.disk(), point, scratch, problem -> session.warn("Warning: " + problem), row -> {
-            var keyValue = KeyValue.parseFrom(row);
-            if (keyValue.getKey().startsWith(prefix)) {
-                plan.addPast(keyValue);
-            }
-        });
-        return point.revision();
     }
 
     private long readHistory(RestoreTarget restoreTarget, RevertPlan plan) throws IOException {

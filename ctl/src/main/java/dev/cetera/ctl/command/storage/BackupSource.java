@@ -39,7 +39,8 @@ record BackupSource(ObjectStore store, Disk disk, Catalog catalog) {
         }
     }
 
-    private static BackupSource read(Session session, String location, Decryption decryption)
+    /// Reads the catalog at a location, which may be empty.
+    static BackupSource read(Session session, String location, Decryption decryption)
             throws CommandException, IOException {
         boolean remote = ObjectStore.isRemote(location);
         if (!remote && !Files.isDirectory(Path.of(location))) {

@@ -37,6 +37,20 @@ record RestoreTarget(long revision, @Nullable Instant time, long chain) {
         return new RestoreTarget(flags.number("to-revision"), parseTime(session, "to-time"), flags.number("chain"));
     }
 
+    /// Returns the moment that the flags of a [PastSource] select, and without them the latest.
+    ///
+    /// @param revision the command's `--rev`, or 0
+    static RestoreTarget orLatest(Session session, long revision) throws CommandException {
+        var flags = session.flags();
+        long toRevision = flags.number("to-revision");
+        var time = parseTime(session, "to-time");
+        session.require(revision >= 0 && toRevision >= 0, "the revision must not be negative");
+        session.require(toRevision == 0 || time == null, "--to-revision excludes --to-time");
+        session.require(
+                revision == 0 || (toRevision == 0 && time == null), "--rev excludes --to-revision and --to-time");
+        return new RestoreTarget(Math.max(revision, toRevision), time, flags.number("chain"));
+    }
+
     /// Returns the end of a chain, or for 0 that of the newest.
     static RestoreTarget latest(long chain) {
         return new RestoreTarget(0, null, chain);

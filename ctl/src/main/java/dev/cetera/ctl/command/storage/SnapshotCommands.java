@@ -190,7 +190,7 @@ public final class SnapshotCommands {
         try {
             var stored = StoredSnapshot.isRemoteOrEncrypted(session) ? StoredSnapshot.of(session) : null;
             var path = stored == null ? existingFile(session) : Path.of(stored.name());
-            var disk = stored == null ? Disk.real() : stored.download();
+            var disk = stored == null ? Disk.real() : stored.download(StoreFlags.decryption(session));
             var status = SnapshotStatus.of(disk, path);
             var scratch = session.terminal().temporaryDirectory();
             long keys = showStorageVersion ? KeyHistory.liveKeys(disk, path, scratch) : status.totalKeys();

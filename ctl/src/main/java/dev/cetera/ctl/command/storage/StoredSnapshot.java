@@ -18,13 +18,16 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.regex.Pattern;
 
-/// The snapshot that the argument of a `snapshot` command names, if it is in S3 or encrypted. Confined to the thread
-/// that runs the command.
+/// The snapshot that `--from` or the argument of a `snapshot` command names, if it is in S3 or encrypted. Confined to
+/// the thread that runs the command.
 record StoredSnapshot(Session session, ObjectStore store, String name) {
     private static final Pattern S3_OBJECT_URL = Pattern.compile("(s3://[^/]+(?:/.*)?)/([^/]+)");
 
     static StoredSnapshot of(Session session) throws CommandException, IOException {
-        var argument = session.arg(0);
+        return of(session, session.arg(0));
+    }
+
+    static StoredSnapshot of(Session session, String argument) throws CommandException, IOException {
         if (ObjectStore.isRemote(argument)) {
             var matcher = S3_OBJECT_URL.matcher(argument);
             session.require(matcher.matches(), GoStrconv.quote(argument) + ": expected s3://BUCKET/KEY");
@@ -34,6 +37,10 @@ record StoredSnapshot(Session session, ObjectStore store, String name) {
         var directory = Objects.requireNonNullElse(path.getParent(), path);
         return new StoredSnapshot(
                 session, new DirectoryStore(Disk.real(), directory), String.valueOf(path.getFileName()));
+    }
+
+    static boolean isObjectUrl(String location) {
+        return S3_OBJECT_URL.matcher(location).matches();
     }
 
     /// Whether the argument needs this class to be read.
@@ -57,13 +64,16 @@ record StoredSnapshot(Session session, ObjectStore store, String name) {
 
     /// Returns the decrypted bytes, which are closed with the session.
     InputStream read() throws CommandException, IOException {
-        var decryption = StoreFlags.decryption(session);
+        return read(StoreFlags.decryption(session));
+    }
+
+    private InputStream read(Decryption decryption) throws IOException {
         return decryption.open(Path.of(name), StoreFlags.closeWithSession(session, store.read(name)));
     }
 
     /// Downloads and decrypts the snapshot, and returns a disk on which its name opens the result.
-    Disk download() throws CommandException, IOException {
-        var in = read();
+    Disk download(Decryption decryption) throws IOException {
+        var in = read(decryption);
         var file = StoreFlags.closeWithSession(
                 session, TemporaryFile.inTmpDir(Disk.real(), session.terminal().temporaryDirectory()));
         var _ = FileStreams.write(file.file(), 0, in::transferTo);

@@ -11,12 +11,14 @@ import dev.cetera.client.KeyValue;
 import dev.cetera.client.Op;
 import dev.cetera.client.Txn;
 import dev.cetera.client.Value;
-import dev.cetera.ctl.backup.Replay;
 import dev.cetera.ctl.backup.RestorePoint;
 import dev.cetera.ctl.backup.archive.ArchiveCatalog;
 import dev.cetera.ctl.backup.archive.ObjectCache;
 import dev.cetera.ctl.backup.store.Decryption;
 import dev.cetera.ctl.backup.store.ObjectStore;
+import dev.cetera.ctl.past.Meter;
+import dev.cetera.ctl.past.StoredHistory;
+import dev.cetera.ctl.print.RangeEnds;
 import dev.cetera.disk.Disk;
 import dev.cetera.lab.cluster.AgeKeyFile;
 import dev.cetera.lab.cluster.Cluster;
@@ -39,7 +41,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -197,7 +198,7 @@ class S3BackupInteropTest {
                 .kvs();
     }
 
-    /// Replays each revision as `restore` does, and compares it with the member's own history.
+    /// Replays each revision as `revert` does, and compares it with the member's own history.
     private static void assertEveryRevisionIsExact(Fixture fixture, long lastRevision) throws IOException {
         var store = fixture.store();
         var chains = ArchiveCatalog.read(store).restorable();
@@ -206,17 +207,20 @@ class S3BackupInteropTest {
             for (long revision = 1; revision <= lastRevision; revision++) {
                 var keys = new ArrayList<KeyValue>();
                 var warnings = new ArrayList<String>();
-                Replay.forEachKey(cache, RestorePoint.atRevision(chains, revision), fixture.dir, warnings::add, row -> {
-                    var keyValue = dev.cetera.schema.KeyValue.of(row);
-                    keys.add(new KeyValue(
-                            Key.of(keyValue.key()),
-                            Value.of(keyValue.value()),
-                            keyValue.createRevision(),
-                            keyValue.modRevision(),
-                            keyValue.version(),
-                            keyValue.lease()));
-                });
-                keys.sort(Comparator.comparing(KeyValue::key));
+                var point = RestorePoint.atRevision(chains, revision);
+                try (var history = StoredHistory.ofBackup(cache, point, Meter.NONE, warnings::add)) {
+                    history.forEachKey(
+                            RangeEnds.NO_END,
+                            RangeEnds.NO_END,
+                            fixture.dir,
+                            keyValue -> keys.add(new KeyValue(
+                                    Key.of(keyValue.getKey().toByteArray()),
+                                    Value.of(keyValue.getValue().toByteArray()),
+                                    keyValue.getCreateRevision(),
+                                    keyValue.getModRevision(),
+                                    keyValue.getVersion(),
+                                    keyValue.getLease())));
+                }
                 assertThat(keys).as("revision %d", revision).isEqualTo(keysAt(fixture.client, revision));
                 assertThat(warnings).isEmpty();
             }
