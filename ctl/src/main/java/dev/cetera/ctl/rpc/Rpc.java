@@ -114,6 +114,23 @@ public final class Rpc implements AutoCloseable {
         return send(method, request, RetryPolicy.ALWAYS, CallSettings.DEFAULTS, countdown);
     }
 
+    /// Makes a non-idempotent call under load. Its timeout is a gRPC deadline, because many countdowns would cost CPU
+    /// time.
+    ///
+    /// @param timeout null for no timeout
+    /// @throws RpcException if the call fails
+    public <Q, A> A callWithDeadline(MethodDescriptor<Q, A> method, Q request, @Nullable Duration timeout) {
+        return send(method, request, RetryPolicy.IF_NOT_SENT, new CallSettings(timeout, Map.of(), null), null);
+    }
+
+    /// Waits for a call of the client library, and throws its exception if it fails.
+    ///
+    /// @param timeout null for no timeout
+    /// @throws RpcException at the timeout
+    public static <A> A awaitWithin(Future<A> call, @Nullable Duration timeout) {
+        return await(call, countdown(timeout));
+    }
+
     /// Calls one endpoint.
     ///
     /// @throws RpcException if the call fails, or the endpoint is malformed
