@@ -268,9 +268,6 @@ public enum Feature {
     /// `del KEY END` without `--range` warns and waits two seconds.
     CTL_RANGE_DELETE_WARNING(since("3.6.0")),
 
-    /// `make-mirror` splits a revision into transactions of 128 operations by default.
-    CTL_MIRROR_TXN_LIMIT(since("3.6.0")),
-
     /// `--hex` applies to the IDs in the JSON of all `member` commands.
     CTL_HEX_MEMBER_CHANGES(since("3.7.0")),
 

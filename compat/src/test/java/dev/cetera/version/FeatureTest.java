@@ -95,7 +95,6 @@ class FeatureTest {
             Map.entry(Feature.CTL_HEX_FIELDS, "-3.5.9 +3.6.0 +3.7.1"),
             Map.entry(Feature.CTL_DETAILED_MESSAGES, "-3.5.9 +3.6.0 +3.7.1"),
             Map.entry(Feature.CTL_RANGE_DELETE_WARNING, "-3.5.9 +3.6.0 +3.7.1"),
-            Map.entry(Feature.CTL_MIRROR_TXN_LIMIT, "-3.5.9 +3.6.0 +3.7.1"),
             Map.entry(Feature.CTL_HEX_MEMBER_CHANGES, "-3.6.9 +3.7.0 +3.7.1"),
             Map.entry(Feature.CTL_BOX_TABLES, "-3.6.9 +3.7.0 +3.7.1"),
             Map.entry(Feature.STATUS_NEEDS_USER, "-3.3.0 +3.4.0 +3.7.1"),

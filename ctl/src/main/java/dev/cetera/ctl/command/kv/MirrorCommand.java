@@ -2,6 +2,7 @@ package dev.cetera.ctl.command.kv;
 
 import dev.cetera.client.Client;
 import dev.cetera.client.EtcdException;
+import dev.cetera.client.GetOption;
 import dev.cetera.client.Key;
 import dev.cetera.client.KeyRange;
 import dev.cetera.client.Op;
@@ -11,13 +12,13 @@ import dev.cetera.client.mirror.Mirror;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.line.Flags;
+import dev.cetera.ctl.rpc.Rpc;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.rpc.Target;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.GlobalFlags;
 import dev.cetera.ctl.session.Session;
-import dev.cetera.version.Feature;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,9 +43,7 @@ public final class MirrorCommand {
             Flag.bool("no-dest-prefix", false, "strip --prefix from the keys at the destination"),
             Flag.number("rev", 0, "skip the initial copy and replicate changes from this revision on"),
             Flag.number(
-                    "max-txn-ops",
-                    0,
-                    "split a revision into transactions of this size; 0 for no limit. The default is 128, and 0 up to --output-release=3.5"),
+                    "max-txn-ops", ETCD_MAX_TXN_OPS, "split a revision into transactions of this size; 0 for no limit"),
             Flag.text("dest-user", "", "authenticate at the destination as name[:password]"),
             Flag.text("dest-password", "", "password for --dest-user, which is then only the name"),
             Flag.text("dest-cert", "", "client certificate file for the destination"),
@@ -78,9 +77,7 @@ public final class MirrorCommand {
                 flags.isTrue("no-dest-prefix") || !flags.text("dest-prefix").isEmpty()
                         ? Session.key(flags.rawText("dest-prefix"))
                         : prefix;
-        long maxTxnOps = flags.isSet("max-txn-ops") || !session.has(Feature.CTL_MIRROR_TXN_LIMIT)
-                ? flags.number("max-txn-ops")
-                : ETCD_MAX_TXN_OPS;
+        long maxTxnOps = flags.number("max-txn-ops");
         session.require(maxTxnOps >= 0, "--max-txn-ops must not be negative");
         var destination = session.client(destinationTarget(session));
         var source = session.client();
@@ -90,7 +87,14 @@ public final class MirrorCommand {
             long revision = flags.number("rev");
             var keys = KeyRange.prefix(prefix);
             // Revision 1 is the empty store, whose history may be compacted, so etcdctl does a full copy for it.
-            mirror.follow(revision > 1 ? Mirror.at(source, keys, revision - 1) : mirror.copy(Mirror.of(source, keys)));
+            if (revision > 1) {
+                mirror.follow(Mirror.at(source, keys, revision - 1));
+            } else {
+                var base = Mirror.of(source, keys);
+                mirror.copy(base);
+                mirror.reportCopy(session, base.revision());
+                mirror.follow(base);
+            }
         } catch (EtcdException e) {
             throw new CommandException(ExitCode.ERROR, RpcException.goMessage(e));
         }
@@ -121,14 +125,32 @@ public final class MirrorCommand {
         return path.isEmpty() ? null : Path.of(path);
     }
 
-    private Mirror copy(Mirror mirror) {
+    private void copy(Mirror mirror) {
         mirror.base(page -> {
             for (var keyValue : page.kvs()) {
                 destination.kv().put(destinationKey(keyValue.key()), keyValue.value());
                 copiedKeys.incrementAndGet();
             }
         });
-        return mirror;
+    }
+
+    /// Reports the keys that only the destination has, such as those that the source deleted while no mirror ran. Each
+    /// copied key has a name of its own there, so a count is enough. The mirror needs no permission to read, and so
+    /// continues if the count fails.
+    private void reportCopy(Session session, long revision) {
+        var copied = "Copied " + copiedKeys.get() + " keys at revision " + revision + ". ";
+        try {
+            var call = destination.kv().async().get(Op.get(KeyRange.prefix(newPrefix), GetOption.DEFAULTS.withCountOnly()));
+            long count = Rpc.awaitWithin(call, session.timeout()).count();
+            long surplus = Math.max(0, count - copiedKeys.get());
+            session.warn(copied + "Keys that only the destination has: " + surplus + ".");
+            if (surplus > 0) {
+                session.warn("Warning: the mirror does not delete them. If the source has deleted them, delete the"
+                        + " destination's prefix and start the mirror again.");
+            }
+        } catch (EtcdException | RpcException e) {
+            session.warn(copied + "Cannot count the keys that only the destination has: " + e.getMessage());
+        }
     }
 
     private void follow(Mirror mirror) {
