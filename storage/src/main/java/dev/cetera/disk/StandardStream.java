@@ -54,6 +54,11 @@ public final class StandardStream {
             public int read(byte[] bytes, int offset, int length) throws IOException {
                 return length == 0 ? 0 : readSome(bytes, offset, length);
             }
+
+            @Override
+            public int available() throws IOException {
+                return unclosableInput().available();
+            }
         });
     }
 
@@ -95,7 +100,7 @@ public final class StandardStream {
             for (long pause = MIN_PAUSE_NANOS; ; pause = Math.min(2 * pause, MAX_PAUSE_NANOS)) {
                 interrupted |= Thread.interrupted();
                 if (channel == null || !channel.isOpen()) {
-                    channel = isRead ? readChannel() : writeChannel();
+                    channel = isRead ? unclosableInput().getChannel() : writeChannel();
                 }
                 int count;
                 try {
@@ -118,11 +123,11 @@ public final class StandardStream {
         }
     }
 
-    private FileChannel readChannel() {
+    private FileInputStream unclosableInput() {
         return new FileInputStream(descriptor) {
             @Override
             public void close() {}
-        }.getChannel();
+        };
     }
 
     private FileChannel writeChannel() {

@@ -10,6 +10,7 @@ import dev.cetera.ctl.print.RangeEnds;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.ctl.session.SurplusArguments;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Locale;
@@ -59,6 +60,7 @@ final class KeyRequests {
             throw CommandException.badArguments(
                     "too many arguments, only accept one argument when `--prefix` or `--from-key`" + " is set.");
         }
+        SurplusArguments.reject(line, 2);
         var key = Session.bytes(arguments.getFirst());
         if (arguments.size() > 1) {
             return new KeyBounds(key, Session.bytes(arguments.get(1)));
@@ -157,6 +159,7 @@ final class KeyRequests {
                 throw CommandException.badArguments("put command needs only 1 argument when 'ignore-value' is set.");
             }
         } else if (arguments.size() > 1) {
+            SurplusArguments.reject(line, 2);
             value = Session.bytes(arguments.get(1));
         } else {
             value = ByteString.readFrom(in);

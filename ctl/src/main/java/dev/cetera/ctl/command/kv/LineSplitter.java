@@ -15,9 +15,10 @@ import java.util.regex.Pattern;
 /// Splits an input line of an interactive command into arguments. Quoted arguments may contain spaces. Lines and
 /// arguments are [RawText].
 final class LineSplitter {
-    /// Matches one argument. The double-quoted form is possessive, because backtracking would take a stack frame
-    /// per character.
-    private static final Pattern WORD = Pattern.compile("\"(?:[^\"\\\\]|\\\\.)*+\"|'[^']*'|[^'\"\\s]\\S*[^'\"\\s]?");
+    /// Matches one argument, or else a quote that is not closed. The separators are those of etcdctl. The
+    /// double-quoted form is possessive, because backtracking would take a stack frame per character.
+    private static final Pattern WORD = Pattern.compile(
+            "\"(?:[^\"\\\\]|\\\\.)*+\"|'[^']*'|[^'\" \t\n\f\r][^ \t\n\f\r]*|(?<unclosed>['\"])", Pattern.DOTALL);
 
     private LineSplitter() {}
 
@@ -26,17 +27,25 @@ final class LineSplitter {
         var matcher = WORD.matcher(line);
         while (matcher.find()) {
             var word = matcher.group();
-            if (word.startsWith("'")) {
+            if (matcher.group("unclosed") != null) {
+                throw invalidSyntax("the quote at column " + (line.codePointCount(0, matcher.start()) + 1)
+                        + " is not closed; write a line break as \\n between double quotes");
+            } else if (word.startsWith("'")) {
                 words.add(word.substring(1, word.length() - 1));
             } else if (word.startsWith("\"")) {
                 words.add(unquote(word, 0)
                         .map(quoted -> RawText.of(quoted.value()))
-                        .orElseThrow(() -> new CommandException(ExitCode.INVALID_INPUT, "invalid syntax")));
+                        .orElseThrow(() ->
+                                invalidSyntax("unknown escape; write a backslash as \\\\, or use single quotes")));
             } else {
                 words.add(word);
             }
         }
         return words;
+    }
+
+    private static CommandException invalidSyntax(String reason) {
+        return new CommandException(ExitCode.INVALID_INPUT, "invalid syntax: " + reason);
     }
 
     /// An unquoted value and the index after its closing quote.

@@ -3,7 +3,6 @@ package dev.cetera.ctl.command.kv;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
-import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.CommandLine;
 import dev.cetera.ctl.line.Flag;
@@ -11,17 +10,16 @@ import dev.cetera.ctl.line.UsageException;
 import dev.cetera.ctl.print.KeyPrinter;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.ctl.session.InputLines;
 import dev.cetera.ctl.session.Session;
-import dev.cetera.golang.RawText;
-import java.io.BufferedReader;
+import dev.cetera.golang.GoSpace;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /// The `txn` command. It reads three blocks from standard input, each ended by an empty line: the comparisons, the
-/// success requests and the failure requests.
+/// success requests and the failure requests. Text that would be ignored fails the command before it sends anything.
+/// An error names the line but does not quote it, because it may hold a secret.
 public final class TxnCommand {
     public static final Command<Session> TXN = Command.of(
             "txn [options]",
@@ -39,6 +37,10 @@ public final class TxnCommand {
                     request("put", KeyRequests.PUT),
                     request("del", KeyRequests.DELETE)));
 
+    private static final String EXPECTED_REQUEST = "expected get, put or del, and a key";
+    private static final String INVALID_FLAG =
+            "unknown or invalid flag; put -- before a key or value that starts with -";
+
     private TxnCommand() {}
 
     private static Command<Session> request(String name, Flag... flags) {
@@ -52,7 +54,7 @@ public final class TxnCommand {
     private static void run(Session session) throws CommandException, IOException {
         session.require(session.args().isEmpty(), "txn command does not accept argument.");
         var _ = session.rpc();
-        var in = new BufferedReader(new InputStreamReader(session.terminal().in(), StandardCharsets.ISO_8859_1));
+        var in = new InputLines(session.terminal());
         var txn = TxnRequest.newBuilder();
         prompt(session, "compares:");
         readBlock(session, in, line -> txn.addCompare(CompareParser.parse(line)));
@@ -60,7 +62,13 @@ public final class TxnCommand {
         readBlock(session, in, line -> txn.addSuccess(request(line)));
         prompt(session, "failure requests (get, put, del):");
         readBlock(session, in, line -> txn.addFailure(request(line)));
-        var response = session.call(KVGrpc.getTxnMethod(), txn.build(), RetryPolicy.IF_NOT_SENT, null, ExitCode.ERROR);
+        if (in.pendingText() != null) {
+            throw new CommandException(
+                    ExitCode.INVALID_INPUT,
+                    "line " + in.number() + ": the text after the third part would be ignored; each empty line ends a"
+                            + " part, and each transaction needs a command of its own");
+        }
+        var response = session.awaitOnce(KVGrpc.getTxnMethod(), txn.build());
         session.print(KeyPrinter.txn(response, session.outputRelease()));
     }
 
@@ -71,20 +79,23 @@ public final class TxnCommand {
         }
     }
 
-    private static void readBlock(Session session, BufferedReader in, LineHandler handler)
+    private static void readBlock(Session session, InputLines in, LineHandler handler)
             throws CommandException, IOException {
         while (true) {
-            var rawLine = in.readLine();
+            var rawLine = in.next();
             if (rawLine == null) {
                 session.warn("The input ended early. A transaction has three parts (comparisons, success requests and"
                         + " failure requests), and each ends with an empty line.");
                 throw new CommandException(ExitCode.INVALID_INPUT, "EOF");
             }
-            var line = RawText.ofLatin1(rawLine);
-            if (line.isBlank()) {
+            if (GoSpace.trim(rawLine).isEmpty()) {
                 return;
             }
-            handler.handle(line.strip());
+            try {
+                handler.handle(GoSpace.trim(rawLine));
+            } catch (CommandException e) {
+                throw new CommandException(e.exitCode(), "line " + in.number() + ": " + e.getMessage());
+            }
         }
     }
 
@@ -92,21 +103,30 @@ public final class TxnCommand {
     public static RequestOp request(String line) throws CommandException, IOException {
         var arguments = LineSplitter.split(line);
         if (arguments.size() < 2) {
-            throw new CommandException(ExitCode.INVALID_INPUT, "invalid txn compare request: " + line);
+            throw invalidRequest(EXPECTED_REQUEST);
         }
         CommandLine<Session> commandLine;
         try {
             commandLine = CommandLine.read(REQUESTS, arguments);
-        } catch (UsageException | CommandLine.NoSuchCommandException e) {
-            throw new CommandException(ExitCode.INVALID_INPUT, "invalid txn request: " + line);
+        } catch (CommandLine.NoSuchCommandException e) {
+            throw invalidRequest(EXPECTED_REQUEST);
+        } catch (UsageException e) {
+            throw invalidRequest(INVALID_FLAG);
+        }
+        if (commandLine.action() == CommandLine.Action.HELP) {
+            throw invalidRequest(INVALID_FLAG);
         }
         var op = RequestOp.newBuilder();
         switch (commandLine.command().name()) {
             case "get" -> op.setRequestRange(KeyRequests.get(commandLine));
             case "put" -> op.setRequestPut(KeyRequests.put(commandLine, InputStream.nullInputStream()));
             case "del" -> op.setRequestDeleteRange(KeyRequests.delete(commandLine));
-            default -> throw new CommandException(ExitCode.INVALID_INPUT, "invalid txn request: " + line);
+            default -> throw invalidRequest(EXPECTED_REQUEST);
         }
         return op.build();
+    }
+
+    private static CommandException invalidRequest(String reason) {
+        return new CommandException(ExitCode.INVALID_INPUT, "invalid txn request: " + reason);
     }
 }

@@ -5,6 +5,7 @@ import dev.cetera.client.WatchOption;
 import dev.cetera.ctl.line.CommandLine;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.ctl.session.SurplusArguments;
 import dev.cetera.golang.GoStrconv;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +37,7 @@ record WatchArguments(KeyRange keys, WatchOption option, List<String> exec) {
         if (keys.isEmpty()) {
             throw CommandException.badArguments(BAD_ARGUMENT_COUNT);
         }
+        SurplusArguments.reject("watch", keys, 2);
         var exec = line.args().subList(line.argsBeforeSeparator(), line.args().size());
         return new WatchArguments(range(keys, line), option(line), List.copyOf(exec));
     }
@@ -61,7 +63,7 @@ record WatchArguments(KeyRange keys, WatchOption option, List<String> exec) {
     private static KeyRange range(List<String> arguments, CommandLine<Session> line) throws CommandException {
         boolean prefix = line.flags().isTrue("prefix");
         var key = Session.key(arguments.getFirst());
-        if (arguments.size() == 2) {
+        if (arguments.size() > 1) {
             if (prefix) {
                 throw CommandException.badArguments("`range_end` and `--prefix` are mutually exclusive");
             }

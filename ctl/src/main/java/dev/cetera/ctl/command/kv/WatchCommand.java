@@ -17,14 +17,13 @@ import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Exec;
 import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.ctl.session.InputLines;
 import dev.cetera.ctl.session.ProtoMessages;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.ctl.session.SurplusArguments;
+import dev.cetera.golang.GoSpace;
 import dev.cetera.golang.GoStrconv;
-import dev.cetera.golang.RawText;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -60,11 +59,17 @@ public final class WatchCommand {
     /// Runs watch commands from standard input. As in etcdctl, the end of the input is an error.
     private static void runInteractive(Session session, List<String> environmentKeys)
             throws CommandException, IOException {
+        SurplusArguments.reject("watch -i", session.args(), 0);
+        for (var flag : WATCH.ownFlags()) {
+            session.require(
+                    flag.name().equals("interactive") || !session.flags().isSet(flag.name()),
+                    "watch -i would ignore --" + flag.name() + "; give it in each line of the input");
+        }
         var client = session.client();
         var progressRequests = new AtomicInteger();
-        var in = new BufferedReader(new InputStreamReader(session.terminal().in(), StandardCharsets.ISO_8859_1));
-        for (var rawLine = in.readLine(); rawLine != null; rawLine = in.readLine()) {
-            var line = RawText.ofLatin1(rawLine);
+        var in = new InputLines(session.terminal());
+        for (var rawLine = in.next(); rawLine != null; rawLine = in.next()) {
+            var line = GoSpace.trim(rawLine);
             var arguments = LineSplitter.split(line);
             if (arguments.equals(List.of("progress"))) {
                 progressRequests.incrementAndGet();

@@ -31,7 +31,7 @@ class InteractiveInputTest {
         var escapes = List.of("x+1", "x-1", "u+041", "U+0000041", "x４１", "ud800", "U0000dfff", "U00110000", "108");
         for (var escape : escapes) {
             assertThatThrownBy(() -> LineSplitter.split("\"\\" + escape + "\""), "%s", escape)
-                    .hasMessage("invalid syntax");
+                    .hasMessageStartingWith("invalid syntax");
         }
     }
 
@@ -53,13 +53,13 @@ class InteractiveInputTest {
     }
 
     @Test
-    void malformedCompareFailsWithEtcdctlsMessage() {
+    void malformedCompareNamesItsFault() {
         assertThatThrownBy(() -> CompareParser.parse("mod(k1) = \"0\""))
-                .hasMessage("malformed comparison: mod(k1) = \"0\"; got mod(\"\")  \"\"");
+                .hasMessageStartingWith("malformed comparison: expected the key in double quotes");
         assertThatThrownBy(() -> CompareParser.parse("foo(\"k1\") = \"0\""))
-                .hasMessage("malformed comparison: foo(\"k1\") = \"0\" (unknown target foo)");
+                .hasMessageStartingWith("malformed comparison: unknown target");
         assertThatThrownBy(() -> CompareParser.parse("mod(\"k1\") = \"x\""))
-                .hasMessage("invalid txn compare request: mod(\"k1\") = \"x\"");
+                .hasMessage("invalid txn compare request: expected a whole number in base 10");
     }
 
     @Test
@@ -68,6 +68,6 @@ class InteractiveInputTest {
 
         assertThat(get.getRangeEnd().toStringUtf8()).isEqualTo("l");
         assertThat(get.getLimit()).isEqualTo(2);
-        assertThatThrownBy(() -> TxnCommand.request("foo bar")).hasMessage("invalid txn request: foo bar");
+        assertThatThrownBy(() -> TxnCommand.request("foo bar")).hasMessageStartingWith("invalid txn request: ");
     }
 }

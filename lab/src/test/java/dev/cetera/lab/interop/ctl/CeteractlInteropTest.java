@@ -190,12 +190,13 @@ class CeteractlInteropTest {
     private static final List<ExpectedDifference> EXPECTED_DIFFERENCES = List.of(
             new ExpectedDifference("version", "each prints its own version"),
             new ExpectedDifference("get( -w \\w+)?", "3.4 has another error for missing arguments"),
+            new ExpectedDifference("get a/1 a/2 a/3", "etcdctl ignores the third argument"),
             new ExpectedDifference("lease revoke 1234( -w \\w+)?", "3.3 ends this one with an empty line"),
             new ExpectedDifference("member list( -w (table|fields))?", "3.4 also shows which members are learners"),
             new ExpectedDifference("endpoint status( -w (table|fields))?", "3.4 shows more fields of the response"),
             new ExpectedDifference(
                     "(member remove|move-leader) zz( -w \\w+)?", "ceteractl takes names, and lists the members"),
-            new ExpectedDifference("txn( -w \\w+)?", "ceteractl explains an early end of the input"),
+            new ExpectedDifference("txn( -w \\w+)?", "ceteractl explains invalid input, and does not quote it"),
             new ExpectedDifference("alarm \\w+ -w fields", "etcdctl crashes when there is no alarm"),
             new ExpectedDifference(
                     "member promote 1234( -w \\w+)?", "3.3 has no such command; ceteractl omits gRPC's error prefix"));
