@@ -1,8 +1,8 @@
 package dev.cetera.ctl;
 
 import dev.cetera.ctl.session.Terminal;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -21,9 +21,14 @@ record CommandResult(int code, String out, String err) {
 
     /// @param err may be read while the command runs
     static CommandResult runCtl(Map<String, String> environment, ByteArrayOutputStream err, String... arguments) {
+        return runCtl(environment, InputStream.nullInputStream(), err, arguments);
+    }
+
+    static CommandResult runCtl(
+            Map<String, String> environment, InputStream in, ByteArrayOutputStream err, String... arguments) {
         var out = new ByteArrayOutputStream();
         var terminal = new Terminal(
-                new ByteArrayInputStream(new byte[0]),
+                in,
                 new PrintStream(out, false, StandardCharsets.UTF_8),
                 new PrintStream(err, true, StandardCharsets.UTF_8),
                 environment,

@@ -1,19 +1,25 @@
 package dev.cetera.ctl.session;
 
+import dev.cetera.golang.RawText;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 
 /// Prompts for passwords without echoing them. Reads from the terminal if there is one, and otherwise one line per
 /// password from standard input.
 public final class PasswordPrompt {
     private final Terminal terminal;
+    private final InputLines input;
 
     public PasswordPrompt(Terminal terminal) {
         this.terminal = terminal;
+        this.input = new InputLines(terminal);
     }
 
     public String readPassword(String prompt) throws IOException {
+        return RawText.toDisplayString(readRaw(prompt));
+    }
+
+    private String readRaw(String prompt) throws IOException {
         var console = terminal.console().get();
         if (console.isPresent()) {
             // With a shutdown hook open, the JVM handles signals and restores terminal echo on exit.
@@ -36,7 +42,8 @@ public final class PasswordPrompt {
         var signals = Signals.onSignalWithoutGrace(() -> terminal.echo().accept(Terminal.Echo.ON));
         try {
             terminal.echo().accept(Terminal.Echo.OFF);
-            return readLine(terminal.in());
+            var line = Objects.requireNonNullElse(input.next(), "");
+            return line.endsWith("\r") ? line.substring(0, line.length() - 1) : line;
         } finally {
             terminal.echo().accept(Terminal.Echo.ON);
             signals.close();
@@ -45,7 +52,7 @@ public final class PasswordPrompt {
 
     /// Prompts for a new password and its confirmation.
     public String readNewPassword(String user) throws IOException, CommandException {
-        var password = readPassword("Password of " + user + ": ");
+        var password = requireUtf8(readRaw("Password of " + user + ": "));
         if (password.isEmpty()) {
             throw CommandException.badArguments("empty password");
         }
@@ -56,22 +63,13 @@ public final class PasswordPrompt {
         return password;
     }
 
-    /// Reads a line of standard input and returns its first word.
-    public String readWord() throws IOException {
-        var line = readLine(terminal.in()).strip();
-        int end = 0;
-        while (end < line.length() && !Character.isWhitespace(line.charAt(end))) {
-            end++;
+    /// Returns a new password that was read from standard input.
+    ///
+    /// @throws CommandException if it is not UTF-8, because the member would get another password
+    public static String requireUtf8(String password) throws CommandException {
+        if (!RawText.bytes(password).isValidUtf8()) {
+            throw CommandException.badArguments("the password on standard input is not UTF-8; convert it");
         }
-        return line.substring(0, end);
-    }
-
-    private static String readLine(InputStream in) throws IOException {
-        var bytes = new java.io.ByteArrayOutputStream();
-        for (int nextByte = in.read(); nextByte >= 0 && nextByte != '\n'; nextByte = in.read()) {
-            bytes.write(nextByte);
-        }
-        var line = bytes.toString(StandardCharsets.UTF_8);
-        return line.endsWith("\r") ? line.substring(0, line.length() - 1) : line;
+        return password;
     }
 }

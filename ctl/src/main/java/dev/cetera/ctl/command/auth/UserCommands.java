@@ -18,7 +18,6 @@ import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
 import java.io.IOException;
 import java.util.List;
-import java.util.UUID;
 
 /// The `user` commands, which manage users, their passwords and their roles.
 public final class UserCommands {
@@ -73,25 +72,21 @@ public final class UserCommands {
         var passwordFlag = session.flags().text("new-user-password");
         int colon = name.indexOf(':');
         if (session.flags().isTrue("no-password")) {
+            session.require(passwordFlag.isEmpty(), "--no-password would ignore --new-user-password; give only one");
             // etcd 3.3 ignores the option, and would accept the empty password. Later releases ignore the password.
-            request.setPassword(UUID.randomUUID().toString())
+            request.setPassword(NewPassword.unknown())
                     .setOptions(UserAddOptions.newBuilder().setNoPassword(true));
         } else if (!passwordFlag.isEmpty()) {
             request.setPassword(passwordFlag);
         } else if (colon < 0) {
-            request.setPassword(readPassword(session, name));
+            request.setPassword(NewPassword.ofNewUser(session, name));
         } else {
             session.require(colon != 0, "empty user name is not allowed.");
+            session.require(colon < name.length() - 1, NewPassword.EMPTY_FOR_NEW_USER);
             request.setName(name.substring(0, colon)).setPassword(name.substring(colon + 1));
         }
         var response = session.awaitOnce(AuthGrpc.getUserAddMethod(), request.build());
         session.print(Printable.ofHeader(response, response.getHeader(), "User " + request.getName() + " created"));
-    }
-
-    private static String readPassword(Session session, String user) throws CommandException, IOException {
-        return session.flags().isTrue("interactive")
-                ? session.passwords().readNewPassword(user)
-                : session.passwords().readWord();
     }
 
     private static void delete(Session session) throws CommandException, IOException {
@@ -130,7 +125,7 @@ public final class UserCommands {
         var name = session.arg(0);
         var request = AuthUserChangePasswordRequest.newBuilder()
                 .setName(name)
-                .setPassword(readPassword(session, name))
+                .setPassword(NewPassword.ofExistingUser(session, name))
                 .build();
         var response = session.awaitOnce(AuthGrpc.getUserChangePasswordMethod(), request);
         session.print(Printable.ofHeader(response, response.getHeader(), "Password updated"));

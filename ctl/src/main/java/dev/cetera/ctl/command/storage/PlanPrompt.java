@@ -3,7 +3,9 @@ package dev.cetera.ctl.command.storage;
 import dev.cetera.ctl.print.Format;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.ctl.session.InputLines;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.golang.GoSpace;
 import java.io.IOException;
 import java.util.Locale;
 import java.util.Set;
@@ -28,7 +30,8 @@ final class PlanPrompt {
         var out = session.terminal().out();
         out.print(question + " [y/N] ");
         out.flush();
-        if (!Set.of("y", "yes").contains(session.passwords().readWord().toLowerCase(Locale.ROOT))) {
+        var answer = new InputLines(session.terminal()).next();
+        if (answer == null || !Set.of("y", "yes").contains(GoSpace.trim(answer).toLowerCase(Locale.ROOT))) {
             out.println();
             throw new CommandException(ExitCode.ERROR, "not confirmed, so nothing was changed; scripts can use --yes");
         }
