@@ -75,6 +75,18 @@ class V2CommandsTest {
     }
 
     @Test
+    void anArgumentThatWouldBeIgnoredFailsBeforeAnyRequest() {
+        var lines = "set k two words,mk k two words,mk --in-order k two words,update k two words,set k -- -1,"
+                + "rm a b,rmdir a b,mkdir a b,setdir a b,updatedir a b,get a b,ls a b,watch a b,cluster-health a,backup a";
+        for (var line : lines.split(",", -1)) {
+            var result = run(endpoint, line.split(" ", -1));
+            assertThat(result.err()).as(line).contains("would be ignored").doesNotContain("words");
+            assertThat(result.code()).as(line).isEqualTo(1);
+        }
+        assertThat(requests).isEmpty();
+    }
+
+    @Test
     void onlyRepeatableRequestsGoToTheNextEndpointAfterAServerError() {
         var endpoints = endpoint + "," + endpoint;
         responses.addAll(List.of("500", SET_RESPONSE));

@@ -31,6 +31,7 @@ final class BackupCommand {
     private BackupCommand() {}
 
     private static void run(V2Session session) throws IOException, InterruptedException {
+        session.rejectSurplusArguments(0);
         var disk = Disk.real();
         var source = Path.of(session.flags().text("data-dir"));
         var target = Path.of(session.flags().text("backup-dir"));

@@ -26,6 +26,7 @@ final class ClusterHealthCommand {
     private ClusterHealthCommand() {}
 
     private static void run(V2Session session) throws IOException, InterruptedException, CommandException {
+        session.rejectSurplusArguments(0);
         var client = session.clientWithoutSync();
         List<Member> members;
         try {

@@ -83,6 +83,11 @@ final class KeyCommands {
 
     /// Returns the key argument. Connects first, because etcdctl reports an unreachable cluster before a missing key.
     static String key(V2Session session) throws IOException, InterruptedException {
+        return key(session, 1);
+    }
+
+    private static String key(V2Session session, int maxArguments) throws IOException, InterruptedException {
+        session.rejectSurplusArguments(maxArguments);
         var _ = session.client();
         if (session.arguments().isEmpty()) {
             throw ExitException.badArguments("key required");
@@ -145,7 +150,7 @@ final class KeyCommands {
 
     private static void createKey(V2Session session) throws IOException, InterruptedException {
         if (session.flags().isTrue("in-order")) {
-            var request = request("POST", key(session)).withForm(valueForm(session));
+            var request = request("POST", key(session, 2)).withForm(valueForm(session));
             call(session, request.withKind(Kind.ONCE)).print(session);
         } else {
             put(session, Map.of("prevExist", "false"));
@@ -153,7 +158,7 @@ final class KeyCommands {
     }
 
     private static void put(V2Session session, Map<String, String> query) throws IOException, InterruptedException {
-        call(session, putRequest(key(session), query).withForm(valueForm(session)))
+        call(session, putRequest(key(session, 2), query).withForm(valueForm(session)))
                 .print(session);
     }
 

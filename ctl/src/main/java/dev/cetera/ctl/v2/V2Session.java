@@ -8,6 +8,7 @@ import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.InterruptibleWait;
 import dev.cetera.ctl.session.PasswordPrompt;
 import dev.cetera.ctl.session.Signals;
+import dev.cetera.ctl.session.SurplusArguments;
 import dev.cetera.ctl.session.Terminal;
 import dev.cetera.endpoint.SrvRecord;
 import dev.cetera.endpoint.TlsContexts;
@@ -77,6 +78,14 @@ final class V2Session implements AutoCloseable {
             throw new IOException(errorMessage);
         }
         return arguments();
+    }
+
+    /// Fails if an argument after the first `max` would be ignored.
+    void rejectSurplusArguments(int max) throws ExitException {
+        var error = SurplusArguments.describe(line.command().name(), arguments(), max);
+        if (error.isPresent()) {
+            throw ExitException.badArguments(error.get());
+        }
     }
 
     void requireNoArguments() throws IOException {

@@ -16,6 +16,7 @@ import dev.cetera.ctl.print.Printable;
 import dev.cetera.ctl.print.RangeEnds;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.ctl.session.SurplusArguments;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -80,6 +81,7 @@ public final class RoleCommands {
         session.require(
                 arguments.size() >= 3,
                 "role grant command requires role name, permission type, and key [endkey] as its argument.");
+        SurplusArguments.reject(session.line(), 4);
         var type = parsePermissionType(arguments.get(1));
         var range = PermissionRange.of(session, arguments.subList(2, arguments.size()));
         var request = AuthRoleGrantPermissionRequest.newBuilder()
@@ -107,6 +109,7 @@ public final class RoleCommands {
         session.require(
                 arguments.size() >= 2,
                 "role revoke-permission command requires role name and key [endkey] as its argument.");
+        SurplusArguments.reject(session.line(), 3);
         var range = PermissionRange.of(session, arguments.subList(1, arguments.size()));
         var request = AuthRoleRevokePermissionRequest.newBuilder()
                 .setRole(session.arg(0))
@@ -131,6 +134,9 @@ public final class RoleCommands {
             boolean fromKey = session.flags().isTrue("from-key");
             var key = Session.bytes(arguments.getFirst());
             if (key.isEmpty()) {
+                session.require(
+                        arguments.size() == 1 || arguments.get(1).isEmpty(),
+                        "the endkey argument would be ignored after an empty key; give the first key of the range");
                 rejectConflictingFlags(prefix && fromKey);
                 return new PermissionRange(RangeEnds.NO_END, prefix || fromKey ? RangeEnds.NO_END : ByteString.EMPTY);
             }

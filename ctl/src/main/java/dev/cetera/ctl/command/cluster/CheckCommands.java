@@ -24,6 +24,7 @@ import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.session.Signals;
+import dev.cetera.ctl.session.SurplusArguments;
 import dev.cetera.ctl.session.Termination;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.prometheus.MemberMetrics;
@@ -32,6 +33,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -92,10 +94,23 @@ public final class CheckCommands {
                 .orElseThrow(() -> new CommandException(ExitCode.BAD_FEATURE, "unknown load option " + name));
     }
 
+    private static @Nullable Duration callTimeout(Session session) {
+        return session.optionalTimeout(session.timeout());
+    }
+
+    /// The cleanup takes longer than a short command, for which the environment variable is meant.
+    private static Duration cleanupTimeout(Session session) {
+        return session.flags().isSet("command-timeout") ? session.timeout() : CLEANUP_TIMEOUT;
+    }
+
     private static void performance(Session session) throws CommandException, IOException, InterruptedException {
+        SurplusArguments.reject(session.line(), 0);
         var load = loadFlag(session);
         Signals.stopIgnoringInterrupts();
-        var prefix = requireEmptyPrefix(session, Duration.ofSeconds(DURATION_SECONDS), "first.");
+        var prefix = requireEmptyPrefix(
+                session,
+                Objects.requireNonNullElse(callTimeout(session), Duration.ofSeconds(DURATION_SECONDS)),
+                "first.");
         var latencySamples = new LatencySamples();
         var loadGenerator = newLoadGenerator(session, load, prefix, 256, 1024, latencySamples);
         long startNanos = System.nanoTime();
@@ -109,7 +124,7 @@ public final class CheckCommands {
                 var _ = Termination.watch()) {
             runWithProgress(session, loadGenerator, rateLimiter);
             var summary = latencySamples.summary(System.nanoTime() - startNanos);
-            cleanUp(session, prefix, CLEANUP_TIMEOUT);
+            cleanUp(session, prefix, cleanupTimeout(session));
             if (!Termination.isRequested()) {
                 printVerdict(session, load, summary);
             }
@@ -169,9 +184,9 @@ public final class CheckCommands {
     }
 
     private static void dataScale(Session session) throws CommandException, IOException, InterruptedException {
+        SurplusArguments.reject(session.line(), 0);
         var load = loadFlag(session);
-        var prefix =
-                requireEmptyPrefix(session, session.optionalTimeout(Duration.ofSeconds(DURATION_SECONDS)), "first");
+        var prefix = requireEmptyPrefix(session, callTimeout(session), "first");
         var latencySamples = new LatencySamples();
         double bytesBefore = residentBytes(session, "before");
         session.println("Start data scale check for work load [" + load.keyCount()
@@ -182,7 +197,7 @@ public final class CheckCommands {
             loadGenerator.runUnthrottled(load.keyCount(), () -> bar.add(1));
         }
         double bytesAfter = residentBytes(session, "after");
-        cleanUp(session, prefix, session.optionalTimeout(CLEANUP_TIMEOUT));
+        cleanUp(session, prefix, session.optionalTimeout(cleanupTimeout(session)));
         var summary = latencySamples.summary(1);
         if (!summary.errors().isEmpty()) {
             printErrors(session, summary);
@@ -197,7 +212,8 @@ public final class CheckCommands {
             throws CommandException, IOException, InterruptedException {
         var metric = "process_resident_memory_bytes";
         var target = session.target();
-        try (var http = MemberHttp.withConnectTimeoutOnly(target)) {
+        var timeout = callTimeout(session);
+        try (var http = timeout == null ? MemberHttp.withConnectTimeoutOnly(target) : new MemberHttp(target, timeout)) {
             var response = http.get(target.addresses().getFirst().text(), "/metrics");
             var bytes = MemberMetrics.parse(response.body(), metric).value(metric);
             if (bytes.isEmpty()) {
@@ -246,12 +262,13 @@ public final class CheckCommands {
             connections.add(session.connect(session.target()));
         }
         var value = ByteString.copyFrom(new byte[valueBytes]);
+        var timeout = callTimeout(session);
         var nextConnection = new AtomicInteger();
         return new LoadGenerator(load.clients(), prefix, keyBytes, latencySamples, key -> {
             var put = PutRequest.newBuilder().setKey(key).setValue(value).build();
             var _ = connections
                     .get(Math.floorMod(nextConnection.getAndIncrement(), connections.size()))
-                    .call(KVGrpc.getPutMethod(), put, RetryPolicy.IF_NOT_SENT, null);
+                    .callWithDeadline(KVGrpc.getPutMethod(), put, timeout);
         });
     }
 
@@ -284,7 +301,7 @@ public final class CheckCommands {
                 .setPhysical(true)
                 .build();
         var _ = session.call(
-                KVGrpc.getCompactMethod(), request, RetryPolicy.IF_NOT_SENT, CLEANUP_TIMEOUT, ExitCode.ERROR);
+                KVGrpc.getCompactMethod(), request, RetryPolicy.IF_NOT_SENT, cleanupTimeout(session), ExitCode.ERROR);
         session.println("Compacted with revision " + revision);
     }
 
@@ -296,7 +313,7 @@ public final class CheckCommands {
                             endpoint,
                             MaintenanceGrpc.getDefragmentMethod(),
                             DefragmentRequest.getDefaultInstance(),
-                            CLEANUP_TIMEOUT);
+                            cleanupTimeout(session));
         } catch (RpcException e) {
             throw new CommandException(ExitCode.ERROR, e.getMessage());
         }

@@ -8,6 +8,7 @@ import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.print.ClusterPrinter;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.ctl.session.SurplusArguments;
 import dev.cetera.version.Releases;
 import dev.cetera.version.VersionPolicy;
 import java.io.IOException;
@@ -43,6 +44,7 @@ public final class DowngradeCommands {
     /// Cancels a downgrade. etcd then raises the cluster version automatically, whereas Cetera raises it only on
     /// request.
     private static void cancel(Session session) throws CommandException, IOException {
+        SurplusArguments.reject(session.line(), 0);
         run(session, DowngradeAction.CANCEL, "");
         var newest = Releases.NEWEST.shortText();
         var request = ChangeReleaseRequest.newBuilder()

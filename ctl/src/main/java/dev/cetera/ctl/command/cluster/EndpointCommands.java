@@ -19,6 +19,7 @@ import dev.cetera.ctl.rpc.Target;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.ctl.session.SurplusArguments;
 import dev.cetera.version.Feature;
 import java.io.IOException;
 import java.time.Duration;
@@ -53,6 +54,7 @@ public final class EndpointCommands {
     private EndpointCommands() {}
 
     private static void health(Session session) throws CommandException, IOException, InterruptedException {
+        SurplusArguments.reject(session.line(), 0);
         var target = session.target();
         var timeout = session.timeout();
         boolean checkAlarms = session.has(Feature.CTL_HEALTH_ALARMS);
@@ -124,6 +126,7 @@ public final class EndpointCommands {
     }
 
     private static void status(Session session) throws CommandException, IOException {
+        SurplusArguments.reject(session.line(), 0);
         var rpc = session.rpc();
         var results = new ArrayList<EndpointPrinter.Status>();
         var hasFailure = false;
@@ -147,6 +150,7 @@ public final class EndpointCommands {
     }
 
     private static void hashKv(Session session) throws CommandException, IOException {
+        SurplusArguments.reject(session.line(), 0);
         var rpc = session.rpc();
         var request = HashKVRequest.newBuilder()
                 .setRevision(session.flags().number("rev"))

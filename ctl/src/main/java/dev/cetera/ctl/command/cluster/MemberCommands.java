@@ -17,6 +17,7 @@ import dev.cetera.ctl.print.Format;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.ctl.session.SurplusArguments;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.version.Feature;
 import java.io.IOException;
@@ -129,6 +130,7 @@ public final class MemberCommands {
     }
 
     private static void list(Session session) throws CommandException, IOException {
+        SurplusArguments.reject(session.line(), 0);
         var consistency = session.flags().text("consistency");
         boolean linearizable = consistency.isEmpty()
                 ? session.has(Feature.CTL_LINEARIZABLE_MEMBER_LIST)

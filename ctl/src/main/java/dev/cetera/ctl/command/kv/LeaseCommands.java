@@ -16,11 +16,13 @@ import dev.cetera.ctl.print.Format;
 import dev.cetera.ctl.print.HexIds;
 import dev.cetera.ctl.print.LeasePrinter;
 import dev.cetera.ctl.rpc.Countdown;
+import dev.cetera.ctl.rpc.Rpc;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.ProtoMessages;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.ctl.session.SurplusArguments;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -90,16 +92,21 @@ public final class LeaseCommands {
                 .setKeys(showKeys)
                 .build();
         var response = session.call(
-                LeaseGrpc.getLeaseTimeToLiveMethod(), request, RetryPolicy.ALWAYS, null, ExitCode.BAD_CONNECTION);
+                LeaseGrpc.getLeaseTimeToLiveMethod(),
+                request,
+                RetryPolicy.ALWAYS,
+                session.optionalTimeout(session.timeout()),
+                ExitCode.BAD_CONNECTION);
         session.print(LeasePrinter.timeToLive(response, showKeys ? LeasePrinter.Keys.SHOWN : LeasePrinter.Keys.HIDDEN));
     }
 
     private static void list(Session session) throws CommandException, IOException {
+        SurplusArguments.reject(session.line(), 0);
         var response = session.call(
                 LeaseGrpc.getLeaseLeasesMethod(),
                 LeaseLeasesRequest.getDefaultInstance(),
                 RetryPolicy.ALWAYS,
-                null,
+                session.optionalTimeout(session.timeout()),
                 ExitCode.BAD_CONNECTION);
         session.print(LeasePrinter.list(response));
     }
@@ -109,11 +116,7 @@ public final class LeaseCommands {
         long id = parseLeaseId(session.arg(0));
         var leases = session.client().lease();
         if (session.flags().isTrue("once")) {
-            try {
-                session.print(LeasePrinter.keepAlive(toProto(leases.keepAliveOnce(id))));
-            } catch (EtcdException e) {
-                throw new CommandException(ExitCode.BAD_CONNECTION, RpcException.goMessage(e));
-            }
+            renewOnce(session, leases, id);
             return;
         }
         if (awaitFirstResponse(session, leases, id)) {
@@ -121,6 +124,17 @@ public final class LeaseCommands {
         }
         if (session.format() == Format.SIMPLE) {
             session.println("lease " + HexIds.lease(id) + " expired or revoked.");
+        }
+    }
+
+    private static void renewOnce(Session session, Lease leases, long id) throws CommandException {
+        try {
+            var renewal = Rpc.awaitWithin(leases.async().keepAliveOnce(id), session.optionalTimeout(session.timeout()));
+            session.print(LeasePrinter.keepAlive(toProto(renewal)));
+        } catch (EtcdException e) {
+            throw new CommandException(ExitCode.BAD_CONNECTION, RpcException.goMessage(e));
+        } catch (RpcException e) {
+            throw new CommandException(ExitCode.BAD_CONNECTION, e.getMessage());
         }
     }
 

@@ -8,6 +8,7 @@ import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.ctl.session.SurplusArguments;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.LockedException;
 import dev.cetera.golang.GoDuration;
@@ -40,6 +41,7 @@ public final class DefragCommand {
     private DefragCommand() {}
 
     private static void run(Session session) throws CommandException, IOException, InterruptedException {
+        SurplusArguments.reject(session.line(), 0);
         var directory = session.flags().text("data-dir");
         if (directory.isEmpty()) {
             defragmentOnline(session);

@@ -9,6 +9,7 @@ import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Exec;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.ctl.session.SurplusArguments;
 import dev.cetera.disk.Disk;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.v2.V2Node;
@@ -38,6 +39,7 @@ public final class MigrateCommand {
     private MigrateCommand() {}
 
     private static void run(Session session) throws CommandException, InterruptedException {
+        SurplusArguments.reject(session.line(), 0);
         var flags = session.flags();
         if (flags.isSet("target-version")) {
             changeStorageVersion(session);

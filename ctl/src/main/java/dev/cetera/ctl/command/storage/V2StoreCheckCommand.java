@@ -8,6 +8,7 @@ import dev.cetera.ctl.migrate.V2Content;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.ctl.session.SurplusArguments;
 import dev.cetera.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,6 +27,7 @@ public final class V2StoreCheckCommand {
     private V2StoreCheckCommand() {}
 
     private static void run(Session session) throws CommandException {
+        SurplusArguments.reject(session.line(), 0);
         session.require(!session.flags().text("data-dir").isEmpty(), "required flag(s) \"data-dir\" not set");
         V2Content content;
         try {
