@@ -140,7 +140,10 @@ public final class MirrorCommand {
     private void reportCopy(Session session, long revision) {
         var copied = "Copied " + copiedKeys.get() + " keys at revision " + revision + ". ";
         try {
-            var call = destination.kv().async().get(Op.get(KeyRange.prefix(newPrefix), GetOption.DEFAULTS.withCountOnly()));
+            var call = destination
+                    .kv()
+                    .async()
+                    .get(Op.get(KeyRange.prefix(newPrefix), GetOption.DEFAULTS.withCountOnly()));
             long count = Rpc.awaitWithin(call, session.timeout()).count();
             long surplus = Math.max(0, count - copiedKeys.get());
             session.warn(copied + "Keys that only the destination has: " + surplus + ".");
