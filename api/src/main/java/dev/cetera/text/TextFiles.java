@@ -5,6 +5,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
@@ -24,6 +25,16 @@ public final class TextFiles {
             throw e;
         } catch (IOException e) {
             throw new UncheckedIOException(e); // reading an array does not fail
+        }
+    }
+
+    /// Decodes a format whose content is ASCII and whose comments may be in any encoding, such as PEM. Go's programs
+    /// read these formats as bytes, so malformed text is left to their parsers, which refuse it outside a comment.
+    public static String decodeAsciiFormat(byte[] content) {
+        try {
+            return decode(content);
+        } catch (CharacterCodingException e) {
+            return new String(content, StandardCharsets.UTF_8);
         }
     }
 

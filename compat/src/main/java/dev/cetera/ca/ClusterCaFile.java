@@ -1,5 +1,6 @@
 package dev.cetera.ca;
 
+import dev.cetera.text.TextFiles;
 import dev.cetera.x509.Pem;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -97,12 +98,9 @@ public final class ClusterCaFile {
         return text + "\n" + LAST_LINE + "\n";
     }
 
-    /// Decodes UTF-8, or the UTF-16 that Windows PowerShell writes, without a byte order mark.
+    /// Also removes what copying adds: the byte order marks of joined files, and no-break spaces.
     private static String decode(byte[] bytes) {
-        boolean isUtf16 = bytes.length > 0 && Byte.toUnsignedInt(bytes[0]) >= 0xfe;
-        return new String(bytes, isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
-                .replace("\uFEFF", "")
-                .replace('\u00a0', ' ');
+        return TextFiles.decodeAsciiFormat(bytes).replace("\uFEFF", "").replace('\u00a0', ' ');
     }
 
     /// Returns the lines from [#FIRST_LINE] to [#LAST_LINE], without indentation, comments and blank lines.

@@ -1,15 +1,13 @@
 package dev.cetera.limits;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.protobuf.ByteString;
 import dev.cetera.endpoint.Hosts;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.logs.Log;
+import dev.cetera.text.TextFiles;
 import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.math.BigDecimal;
-import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -64,9 +62,9 @@ public final class LimitsFile {
             if (bytes.length > MAX_FILE_BYTES) {
                 throw invalid(path, "larger than 1 MiB");
             }
-            return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+            return TextFiles.decode(bytes);
         } catch (CharacterCodingException _) {
-            throw invalid(path, "not UTF-8");
+            throw invalid(path, "it " + TextFiles.NOT_TEXT);
         } catch (AccessDeniedException _) {
             throw invalid(path, "permission denied");
         }

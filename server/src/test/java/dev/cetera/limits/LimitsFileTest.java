@@ -5,11 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LimitsFileTest {
     private static List<Limit> parse(String text) throws IOException {
@@ -78,5 +82,13 @@ class LimitsFileTest {
 
         assertThat(scope.overlaps(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(end.replace("ALL", "\0"))))
                 .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+    void byteOrderMarkSelectsTheEncoding(String charset, @TempDir Path directory) throws IOException {
+        var text = "limits:\r\n  - prefix: /dépôt/\r\n    max-keys: 1\r\n";
+        var file = Files.writeString(directory.resolve("limits.yml"), "\uFEFF" + text, Charset.forName(charset));
+        assertThat(LimitsFile.load(file)).isEqualTo(parse(text)).hasSize(1);
     }
 }

@@ -6,10 +6,10 @@ import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.client.call.CallSettings;
 import dev.cetera.proxy.grpc.call.Upstream;
 import dev.cetera.rpc.MetadataKeys;
+import dev.cetera.text.TextFiles;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
@@ -48,7 +48,7 @@ final class ResolverLogin {
     /// Reads the file anew, so that the password can be changed. A line break at its end is dropped.
     private AuthenticateRequest readCredentials() throws IOException {
         try {
-            var password = Files.readString(Path.of(passwordFile)).replaceFirst("\\r?\\n\\z", "");
+            var password = TextFiles.read(Path.of(passwordFile)).replaceFirst("\\r?\\n\\z", "");
             return AuthenticateRequest.newBuilder()
                     .setName(user)
                     .setPassword(password)

@@ -176,7 +176,7 @@ class ProxyAuthTest {
                 "--resolver-prefix=proxies",
                 "--resolver-ttl=60",
                 "--resolver-user=registrar",
-                "--resolver-password-file=" + Files.writeString(dir.resolve("password"), "pw\n"))) {
+                "--resolver-password-file=" + Files.writeString(dir.resolve("password"), "\uFEFFpw\r\n"))) {
             var cluster = ClusterGrpc.newBlockingStub(registeredProxy.channel());
             BooleanSupplier listsBoth = () ->
                     cluster.memberList(MemberListRequest.getDefaultInstance()).getMembersCount() == 2;

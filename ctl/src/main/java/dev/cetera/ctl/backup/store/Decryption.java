@@ -2,6 +2,7 @@ package dev.cetera.ctl.backup.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.cetera.text.TextFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PushbackInputStream;
@@ -58,7 +59,7 @@ public final class Decryption {
         if (isAgeFile(bytes)) {
             throw new IllegalArgumentException(file + ": the file is encrypted; pipe 'age -d' into --identity -");
         }
-        var lines = new String(bytes, UTF_8)
+        var lines = TextFiles.decodeAsciiFormat(bytes)
                 .lines()
                 .map(String::strip)
                 .filter(line -> !line.isEmpty() && !line.startsWith("#"))

@@ -1,9 +1,7 @@
 package dev.cetera.ctl.command.service;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
+import dev.cetera.text.TextFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -32,8 +30,6 @@ record MemberSettings(List<String> arguments, Map<String, String> variables, Una
     /// Returns the present contents of the configuration file, which replaces the flags and variables.
     Optional<String> configFile() throws IOException {
         var file = value("config-file").orElse("");
-        return file.isEmpty()
-                ? Optional.empty()
-                : Optional.of(Files.readString(resolver.apply(Path.of(file)), ISO_8859_1));
+        return file.isEmpty() ? Optional.empty() : Optional.of(TextFiles.read(resolver.apply(Path.of(file))));
     }
 }

@@ -7,6 +7,7 @@ import dev.cetera.disk.CorruptionException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -36,6 +37,21 @@ final class EncryptionTest {
                         .as("%d of %d bytes", length, stored.length)
                         .isInstanceOfAny(CorruptionException.class, WrongIdentityException.class);
             }
+        }
+    }
+
+    @Test
+    void identityFileMayBeInUtf16OrHaveACommentInLatin1(@TempDir Path directory) throws Exception {
+        var key = AgeKey.generate(directory);
+        var stored = encrypt(Encryption.forRecipients(List.of(key.recipient())), new byte[] {7});
+        var text = "# clé\r\n" + Files.readString(key.file());
+        for (var content :
+                List.of(text.getBytes(StandardCharsets.UTF_16), text.getBytes(StandardCharsets.ISO_8859_1))) {
+            Files.write(key.file(), content);
+            assertThat(key.decryption()
+                            .open(NAME, new ByteArrayInputStream(stored))
+                            .readAllBytes())
+                    .containsExactly(7);
         }
     }
 

@@ -3,10 +3,12 @@ package dev.cetera.ctl.command.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,5 +35,14 @@ class ForceNewClusterCheckTest {
         assertThat(ForceNewClusterCheck.isSet(
                         List.of(arguments.split(" ", -1)), Map.of(parts[0], parts[1]), directory::resolve))
                 .isEqualTo(isSet);
+    }
+
+    @Test
+    void theSettingIsFoundInAFileInUtf16(@TempDir Path directory) throws IOException {
+        Files.writeString(
+                directory.resolve("etcd.yml"), "\uFEFFforce-new-cluster: true\r\n", StandardCharsets.UTF_16LE);
+
+        assertThat(ForceNewClusterCheck.isSet(List.of("--config-file=etcd.yml"), Map.of(), directory::resolve))
+                .isTrue();
     }
 }
