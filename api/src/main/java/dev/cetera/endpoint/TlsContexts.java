@@ -133,7 +133,8 @@ public final class TlsContexts {
         return new CertificateVerifier(cas);
     }
 
-    private static List<X509Certificate> readCertificates(Path file) throws IOException, CertificateException {
+    /// Returns the certificates of a PEM file, of which there is at least one.
+    public static List<X509Certificate> readCertificates(Path file) throws IOException, CertificateException {
         var certificates = new ArrayList<X509Certificate>();
         for (var block : Pem.blocks(Files.readAllBytes(file))) {
             if (block.type().endsWith(Pem.CERTIFICATE)) {

@@ -1,8 +1,8 @@
 package dev.cetera.x509;
 
+import dev.cetera.text.TextFiles;
 import java.io.ByteArrayInputStream;
 import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
@@ -19,6 +19,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /// One block of a PEM file, and the parser of its certificate or private key. Immutable.
 ///
@@ -31,8 +32,14 @@ public record Pem(String type, byte[] der) {
     /// The body ends at the next five dashes, so that a block without an end line does not swallow the next one.
     private static final Pattern BLOCK =
             Pattern.compile("-----BEGIN ([^-\\r\\n]+)-----((?:[^-]++|-(?!----))*+)-----END \\1-----");
-    private static final Pattern HEADER_OR_SPACE = Pattern.compile("(?m)^.*:.*$|\\s");
-    private static final Pattern SPACE = Pattern.compile("\\s");
+
+    private static final Pattern SPACE = Pattern.compile("[\\s\\h\\uFEFF]");
+    /// A header ends with a line break, so text before the end line damages the block.
+    private static final Pattern HEADER_OR_SPACE =
+            Pattern.compile("(?<![^\\r\\n])[^:\\r\\n]*+:[^\\r\\n]*+(?=[\\r\\n])|" + SPACE);
+    /// A begin line that is no comment, also with the dashes of a word processor.
+    private static final Pattern BEGIN_LINE = Pattern.compile("[^#]*\\p{Pd}BEGIN ");
+
     private static final int LINE_LENGTH = 64;
 
     /// DER of `SEQUENCE { OID 1.2.840.113549.1.1.1, NULL }`.
@@ -49,28 +56,64 @@ public record Pem(String type, byte[] der) {
     private static final int CURVE_TAG = 0xa0;
     private static final int MULTI_PRIME_RSA_FIELDS = 10;
 
-    /// Returns all blocks in order. Text between blocks is ignored, and a damaged block is skipped, as in Go.
+    /// Returns all blocks in order. As in Go, text between blocks is ignored, and a block is skipped if it is damaged
+    /// or has text before it in its first line, such as `#`. Unlike in Go, a block may follow white space, a byte
+    /// order mark or the previous block in that line, or be in quotes.
     public static List<Pem> blocks(byte[] file) {
-        return blocks(file, HEADER_OR_SPACE);
+        return parse(file, HEADER_OR_SPACE).blocks();
     }
 
     /// Like `blocks`, but skips each block that has headers, as Go does among the system's CAs.
     public static List<Pem> blocksWithoutHeaders(byte[] file) {
-        return blocks(file, SPACE); // the colon of a header is invalid in Base64
+        return parse(file, SPACE).blocks(); // the colon of a header is invalid in Base64
     }
 
-    private static List<Pem> blocks(byte[] file, Pattern ignoredText) {
+    /// Returns the numbers of the lines that begin a skipped block, except those that `#` comments out.
+    public static List<Integer> skippedLines(byte[] file) {
+        var lines = parse(file, HEADER_OR_SPACE).otherText().lines().toList();
+        return IntStream.rangeClosed(1, lines.size())
+                .filter(number -> BEGIN_LINE.matcher(lines.get(number - 1)).lookingAt())
+                .boxed()
+                .toList();
+    }
+
+    /// The contents of a file.
+    ///
+    /// @param otherText the file without the blocks, but with their line breaks
+    private record Parsed(List<Pem> blocks, String otherText) {}
+
+    private static Parsed parse(byte[] file, Pattern ignoredText) {
+        var text = TextFiles.decodeAsciiFormat(file);
         var blocks = new ArrayList<Pem>();
-        var block = BLOCK.matcher(new String(file, StandardCharsets.ISO_8859_1));
-        while (block.find()) {
+        var otherText = new StringBuilder();
+        int previousEnd = 0;
+        for (var block = BLOCK.matcher(text); block.find(); ) {
+            var before = text.substring(previousEnd, block.start());
+            if (!beginsLine(before, text, block.end())) {
+                continue;
+            }
             try {
                 var base64 = ignoredText.matcher(block.group(2)).replaceAll("");
                 blocks.add(new Pem(block.group(1), Base64.getDecoder().decode(base64)));
             } catch (IllegalArgumentException e) {
-                // Skipped.
+                continue;
             }
+            otherText.append(before).append(block.group().replaceAll("[^\\r\\n]+", " "));
+            previousEnd = block.end();
         }
-        return List.copyOf(blocks);
+        return new Parsed(
+                List.copyOf(blocks),
+                otherText.append(text, previousEnd, text.length()).toString());
+    }
+
+    /// Returns whether a block has nothing before it in its line but white space, or a quote that is closed.
+    ///
+    /// @param before the text between the previous accepted block and this one
+    /// @param end the offset in `text` at which this block ends
+    private static boolean beginsLine(String before, String text, int end) {
+        var line = before.substring(Math.max(before.lastIndexOf('\n'), before.lastIndexOf('\r')) + 1);
+        var prefix = SPACE.matcher(line).replaceAll("");
+        return prefix.isEmpty() || (List.of("\"", "'").contains(prefix) && text.indexOf(prefix, end) >= 0);
     }
 
     /// Returns the block as it is written to a file.

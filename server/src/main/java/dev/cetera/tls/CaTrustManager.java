@@ -3,7 +3,6 @@ package dev.cetera.tls;
 import dev.cetera.golang.GoCaBundles;
 import dev.cetera.logs.Log;
 import dev.cetera.x509.CertificateVerifier;
-import dev.cetera.x509.Pem;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertPathValidatorException;
@@ -60,7 +59,7 @@ final class CaTrustManager extends X509ExtendedTrustManager {
     private static List<X509Certificate> read(List<String> files, boolean isFirst) throws TlsException {
         var cas = new ArrayList<X509Certificate>();
         for (var file : files) {
-            var certificates = PemFiles.certificates(file, Pem.blocks(PemFiles.read(file)));
+            var certificates = PemFiles.certificates(file, PemFiles.blocks(file, PemFiles.read(file)));
             if (certificates.isEmpty()) {
                 if (!isFirst) {
                     throw new TlsException("no certificates in " + file);

@@ -1,6 +1,5 @@
 package dev.cetera.tls;
 
-import dev.cetera.x509.Pem;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
@@ -27,8 +26,8 @@ record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
             throw new TlsException(
                     "KeyFile and CertFile must both be present[key: " + keyFile + ", cert: " + certificateFile + "]");
         }
-        var certificates = Pem.blocks(PemFiles.read(certificateFile));
-        var keys = Pem.blocks(PemFiles.read(keyFile));
+        var certificates = PemFiles.blocks(certificateFile, PemFiles.read(certificateFile));
+        var keys = PemFiles.blocks(keyFile, PemFiles.read(keyFile));
         var chain = PemFiles.certificates(certificateFile, certificates);
         if (chain.isEmpty()) {
             throw new TlsException("tls: failed to find "

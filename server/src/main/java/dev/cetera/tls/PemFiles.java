@@ -40,6 +40,15 @@ final class PemFiles {
         return new ReloadingFiles<>(files.stream().map(Path::of).toList(), loader, listener, System::nanoTime);
     }
 
+    /// Returns the blocks of a file, and logs those that are skipped without being commented out.
+    static List<Pem> blocks(String file, byte[] content) {
+        for (int line : Pem.skippedLines(content)) {
+            LOG.warning("skipped the PEM block in line " + line + " of " + file + ", which is damaged or follows"
+                    + " other text in that line; correct it, or put '#' before it");
+        }
+        return Pem.blocks(content);
+    }
+
     /// Parses the certificate blocks, in order.
     static List<X509Certificate> certificates(String file, List<Pem> blocks) throws TlsException {
         var certificates = new ArrayList<X509Certificate>();

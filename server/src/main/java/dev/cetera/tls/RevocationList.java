@@ -118,7 +118,7 @@ final class RevocationList {
     /// Reads a file with PEM-encoded lists or a single DER-encoded list.
     private static Contents read(String file) throws TlsException {
         var bytes = PemFiles.read(file);
-        var lists = Pem.blocks(bytes).stream()
+        var lists = PemFiles.blocks(file, bytes).stream()
                 .filter(block -> block.type().equals("X509 CRL"))
                 .map(Pem::der)
                 .toList();

@@ -82,7 +82,7 @@ class CertifiedKeyTest {
                   -----BEGIN B-----
                   AQID
                   -----END B-----
-                text -----BEGIN C----- AQ ID -----END C-----""";
+                -----BEGIN C----- AQ ID -----END C-----""";
 
         var blocks = Pem.blocks(text.getBytes(StandardCharsets.US_ASCII));
 

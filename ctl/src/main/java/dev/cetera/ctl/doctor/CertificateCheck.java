@@ -4,15 +4,14 @@ import dev.cetera.api.ceterapb.ClientCertificates;
 import dev.cetera.ca.Subjects;
 import dev.cetera.ctl.doctor.MemberDiscovery.Members;
 import dev.cetera.endpoint.EndpointAddress;
+import dev.cetera.endpoint.TlsContexts;
 import dev.cetera.golang.GoStrconv;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -121,10 +120,8 @@ final class CertificateCheck {
         if (file == null) {
             return List.of();
         }
-        try (var in = Files.newInputStream(file)) {
-            return CertificateFactory.getInstance("X.509").generateCertificates(in).stream()
-                    .map(X509Certificate.class::cast)
-                    .toList();
+        try {
+            return TlsContexts.readCertificates(file);
         } catch (IOException | CertificateException _) {
             // The file is unused, or the connection would have failed.
             return List.of();

@@ -4,12 +4,10 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthUserGetRequest;
 import dev.cetera.client.call.RetryPolicy;
+import dev.cetera.endpoint.TlsContexts;
 import dev.cetera.golang.GoStrconv;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import javax.naming.InvalidNameException;
@@ -32,9 +30,8 @@ public final class CertificateUser {
         if (file == null) {
             return null;
         }
-        try (var in = Files.newInputStream(file)) {
-            var certificate =
-                    (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in);
+        try {
+            var certificate = TlsContexts.readCertificates(file).getFirst();
             return new LdapName(certificate.getSubjectX500Principal().getName())
                     .getRdns().stream()
                             .filter(rdn -> rdn.getType().equals("CN"))
