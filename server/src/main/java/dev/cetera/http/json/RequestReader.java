@@ -1,5 +1,6 @@
 package dev.cetera.http.json;
 
+import com.google.common.base.CharMatcher;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
@@ -35,6 +36,8 @@ final class RequestReader {
 
     /// Limits the cost of parsing one number.
     private static final int MAX_NUMBER_CHARS = 64;
+
+    private static final CharMatcher BASE64_DIGIT = CharMatcher.noneOf("\r\n");
 
     private final Dialect dialect;
 
@@ -111,11 +114,8 @@ final class RequestReader {
             if (in.kind() == Kind.NULL && field.getJavaType() == JavaType.MESSAGE) {
                 throw typeError(Kind.NULL, goName(field.getMessageType()));
             }
-            boolean isEnumName = field.getJavaType() == JavaType.ENUM && in.kind() == Kind.STRING;
             var value = readValue(in, builder, field, depth);
-            if (value != null || !isEnumName) { // an unknown enum name is skipped
-                builder.addRepeatedField(field, value == null ? zeroValue(field) : value);
-            }
+            builder.addRepeatedField(field, value == null ? zeroValue(field) : value);
         }
     }
 
@@ -300,32 +300,41 @@ final class RequestReader {
         return text;
     }
 
-    /// Converts URL-safe Base64 to the standard alphabet and adds missing padding.
+    /// Converts URL-safe Base64 to the standard alphabet and adds missing padding. Line breaks are no digits.
     private static String standardBase64(String text) {
-        return text.replace('-', '+').replace('_', '/') + (text.contains("=") ? "" : "=".repeat(-text.length() & 3));
+        var standard = text.replace('-', '+').replace('_', '/');
+        if (text.contains("=")) {
+            return standard;
+        }
+        return standard + "=".repeat(-BASE64_DIGIT.countIn(text) & 3);
     }
 
-    /// Reads an enum value. Returns null for JSON null and, from release 3.6, for an unknown name.
+    /// Reads an enum value. Returns null for JSON null. An unknown name is an error at every release, whereas etcd
+    /// 3.6 and later ignore it, and so grant another permission or make another comparison than was meant.
     private @Nullable EnumValueDescriptor readEnum(JsonCursor in, EnumDescriptor type)
             throws MalformedRequestException {
-        var name = goName(type);
         if (in.kind() == Kind.STRING) {
-            var valueName = in.readRaw();
+            var valueName = dialect == Dialect.V3_6 ? in.readString() : in.readRaw();
             var value = type.findValueByName(valueName);
-            if (value == null && dialect != Dialect.V3_6) {
-                throw new MalformedRequestException(
-                        dialect == Dialect.V3_5
-                                ? "unknown value " + GoStrconv.quote('"' + valueName + '"') + " for enum "
-                                        + type.getFullName()
-                                : "unknown value " + GoStrconv.quote(valueName) + " for enum " + name);
+            if (value == null) {
+                throw unknownName(valueName, type);
             }
             return value;
         }
-        var text = numberText(in, name);
-        return text == null
-                ? null
-                : type.findValueByNumberCreatingIfUnknown(parseInteger(text, name, Integer.MIN_VALUE, Integer.MAX_VALUE)
-                        .intValue());
+        var number = readNumber(in, goName(type), FieldDescriptor.Type.INT32);
+        return number == null ? null : type.findValueByNumberCreatingIfUnknown((Integer) number);
+    }
+
+    private MalformedRequestException unknownName(String name, EnumDescriptor type) {
+        var quoted = GoStrconv.quote(dialect == Dialect.V3_5 ? '"' + name + '"' : name);
+        var message = "unknown value " + quoted + " for enum ";
+        if (dialect != Dialect.V3_6) {
+            return new MalformedRequestException(
+                    message + (dialect == Dialect.V3_5 ? type.getFullName() : goName(type)));
+        }
+        var names = type.getValues().stream().map(EnumValueDescriptor::getName).toList();
+        return new MalformedRequestException(
+                message + type.getFullName() + ", expected one of " + String.join(", ", names));
     }
 
     /// Returns the Go name of a type, such as `etcdserverpb.RangeRequest_SortOrder`.

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleRevokePermissionRequest;
 import dev.cetera.api.etcdserverpb.Compare;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
@@ -19,10 +20,14 @@ import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.testkit.Seeds;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 final class RequestReaderTest {
     private static final RequestReader READER = new RequestReader(Dialect.V3_3);
@@ -288,5 +293,54 @@ final class RequestReaderTest {
         assertThat(catchThrowableOfType(
                         MalformedRequestException.class, () -> new RequestReader(Dialect.V3_5).read(json, prototype)))
                 .isNotNull();
+    }
+
+    private static <M extends Message> M read(Dialect dialect, String text, M prototype)
+            throws MalformedRequestException {
+        return new RequestReader(dialect).read(text.getBytes(StandardCharsets.UTF_8), prototype);
+    }
+
+    @ParameterizedTest
+    @EnumSource(Dialect.class)
+    void base64MayHaveLineBreaksAtEveryLength(Dialect dialect) throws MalformedRequestException {
+        var encoder = Base64.getMimeEncoder(8, new byte[] {'\n'});
+        var random = new Random(1);
+        for (int length = 0; length < 40; length++) {
+            var value = new byte[length];
+            random.nextBytes(value);
+            for (var lineBreak : List.of("\\n", "\\r\\n")) {
+                var padded = (encoder.encodeToString(value) + "\n").replace("\n", lineBreak);
+                for (var text : List.of(padded, dialect == Dialect.V3_6 ? padded.replace("=", "") : padded)) {
+                    var put = read(dialect, "{\"value\":\"" + text + "\"}", PutRequest.getDefaultInstance());
+                    assertThat(put.getValue()).as(text).isEqualTo(ByteString.copyFrom(value));
+                }
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(Dialect.class)
+    void unknownEnumNameIsRefusedAtEveryRelease(Dialect dialect) {
+        Map.<String, Message>of(
+                        "{\"perm\":{\"permType\":\"readwrite\"}}", AuthRoleGrantPermissionRequest.getDefaultInstance(),
+                        "{\"perm\":{\"permType\":\"2\"}}", AuthRoleGrantPermissionRequest.getDefaultInstance(),
+                        "{\"compare\":[{\"result\":\"\"}]}", TxnRequest.getDefaultInstance(),
+                        "{\"compare\":[{\"target\":\"mod\"}]}", TxnRequest.getDefaultInstance(),
+                        "{\"filters\":[\"noput\"]}", WatchCreateRequest.getDefaultInstance())
+                .forEach((text, prototype) -> assertThat(catchThrowableOfType(
+                                MalformedRequestException.class, () -> read(dialect, text, prototype)))
+                        .as(text)
+                        .hasMessageStartingWith("unknown value "));
+    }
+
+    /// The forms that etcd 3.7 reads, and the numbers that it makes of them.
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {"\"LESS\"|2", "\"\\u004cESS\"|2", "2|2", "2.0|2", "2e0|2", "7|7", "null|0"})
+    void from36AnEnumIsANameOrAnyWholeNumber(String json, int number) throws MalformedRequestException {
+        assertThat(read(Dialect.V3_6, "{\"result\":" + json + "}", Compare.getDefaultInstance())
+                        .getResultValue())
+                .isEqualTo(number);
     }
 }

@@ -88,7 +88,10 @@ class ClientApiByReleaseInteropTest {
             - POST /v3/kv/put {"key":"YQ==","lease":9}
             - POST /v3/kv/range {"key":"YQ"}
             - POST /v3/kv/range {"key":"-_8="}
-            - POST /v3/kv/range {"key":"YQ==","sort_order":"SIDEWAYS"}
+            - POST /v3/kv/range {"key":"YWFh\\n"}
+            - POST /v3/kv/range {"key":"YQ==","sort_order":"DESCEND"}
+            - POST /v3/kv/range {"key":"YQ==","sort_order":2}
+            - POST /v3/kv/range {"key":"YQ==","sort_order":null}
             - POST /v3/kv/range {"key":"YQ==","revision":99}
             - POST /v3/nothing {}
             - GET /v3/kv/range
