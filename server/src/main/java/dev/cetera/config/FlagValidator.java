@@ -16,7 +16,7 @@ final class FlagValidator {
     private static final String NEW = "new";
     static final String EXISTING = "existing";
     private static final String PERIODIC = "periodic";
-    private static final String REVISION = "revision";
+    static final String REVISION = "revision";
     private static final long MAX_ELECTION_MILLIS = 50_000;
     /// The longest duration that fits in nanoseconds: 292 years.
     private static final long MAX_HOURS = Long.MAX_VALUE / TimeUnit.HOURS.toNanos(1);
@@ -54,6 +54,8 @@ final class FlagValidator {
         }
         checkLogOutput(flags.get(MemberSetting.LOG_OUTPUT));
         var _ = retention(flags);
+        RetentionCheck.warning(Settings.of(flags))
+                .ifPresent(text -> notes.add(new Note(Level.WARNING, "etcdmain", text)));
     }
 
     static String defaultDataDir(String name) {

@@ -6,8 +6,8 @@ import dev.cetera.api.ceterapb.SelfCheck;
 import dev.cetera.ctl.rpc.RpcException;
 import java.util.List;
 
-/// Reports the settings that cost a quorum later: a listed peer URL that its member does not serve, and a leftover
-/// `--force-new-cluster`. Each member checks itself. Stateless.
+/// Reports the settings that cause an outage later: a listed peer URL that its member does not serve, a leftover
+/// `--force-new-cluster`, and a retention that never compacts. Each member checks itself. Stateless.
 final class SettingsCheck {
     private SettingsCheck() {}
 
@@ -37,6 +37,16 @@ final class SettingsCheck {
                         member.name(),
                         "it runs with --force-new-cluster, so a start without a quorum would remove the other members",
                         "# Remove the flag from its configuration, and restart it.");
+            }
+            if (!check.getMisreadRetention().isEmpty()) {
+                findings.add(
+                        Severity.WARNING,
+                        Check.NO_COMPACTION,
+                        member.name(),
+                        "it never compacts, because its retention of " + check.getMisreadRetention()
+                                + " is a duration and its mode is revision",
+                        "# Set --auto-compaction-mode=periodic, or give --auto-compaction-retention as a number of"
+                                + " revisions.");
             }
         }
     }

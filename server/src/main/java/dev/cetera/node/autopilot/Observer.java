@@ -8,6 +8,7 @@ import dev.cetera.cluster.Member;
 import dev.cetera.config.Clustering;
 import dev.cetera.config.FeatureGate;
 import dev.cetera.config.MemberSetting;
+import dev.cetera.config.RetentionCheck;
 import dev.cetera.node.CompletableFutures;
 import dev.cetera.node.bootstrap.ClusterHistory;
 import dev.cetera.node.engine.Engine;
@@ -148,6 +149,7 @@ public final class Observer {
             var check = SelfCheck.newBuilder()
                     .addAllAdvertisedPeerURLs(config.peerUrls())
                     .setForceNewCluster(config.clustering().restart() == Clustering.Restart.ALONE);
+            RetentionCheck.misreadDuration(config.settings()).ifPresent(check::setMisreadRetention);
             unserved.forEach(check::addAllUnservedPeerURLs);
             return ClusterStatusResponse.newBuilder()
                     .setObserverID(state.memberId())

@@ -50,6 +50,18 @@ class LiveDoctorInteropTest {
         return cluster;
     }
 
+    @Test
+    void doctorReportsADurationInRevisionMode() throws Exception {
+        var program =
+                Program.underTest().withFlags("--auto-compaction-mode=revision", "--auto-compaction-retention=1h");
+        var ctl = Ceteractl.forMember(startSingleMember(scope, program).member(0));
+
+        assertThat(ctl.doctor("").messages("no-compaction"))
+                .singleElement()
+                .asString()
+                .contains("never compacts", "1h");
+    }
+
     private static Program program(String name) {
         return name.equals("cetera") ? Program.underTest() : Program.etcd(name);
     }
