@@ -263,9 +263,9 @@ final class ConfigFile {
                 if (List.of("heartbeat-interval", "election-timeout").contains(spec.name())) {
                     rejectUnit(value, target + "uint", TimeUnit.MILLISECONDS);
                 }
-                yield number(value, target, spec.name().equals("snapshot-count") ? "uint64" : "uint");
+                yield amount(spec, value, target, spec.name().equals("snapshot-count") ? "uint64" : "uint");
             }
-            case INT64 -> number(value, target, "int64");
+            case INT64 -> amount(spec, value, target, "int64");
             case DURATION -> {
                 rejectUnit(value, target + "time.Duration", TimeUnit.NANOSECONDS);
                 yield number(value, target, "time.Duration") + "ns";
@@ -315,6 +315,14 @@ final class ConfigFile {
             return text;
         }
         throw typeMismatch(value, target + "string");
+    }
+
+    private static String amount(FlagSpec spec, Value value, String target, String type) throws BadFile {
+        try {
+            return number(value, target, type);
+        } catch (BadFile e) {
+            throw new BadFile(e.getMessage() + spec.unitHint());
+        }
     }
 
     private static String number(Value value, String target, String type) throws BadFile {

@@ -4,6 +4,7 @@ import dev.cetera.config.FlagValues.BadLiteral;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 
 /// One flag of the server program. Immutable.
 ///
@@ -12,6 +13,8 @@ import java.util.Locale;
 /// @param support whether this version supports values other than the default
 record FlagSpec(String name, Kind kind, String defaultValue, List<String> choices, Support support, String help) {
     static final String VARIABLE_PREFIX = "ETCD_";
+
+    private static final Pattern UNIT = Pattern.compile("\\bin (bytes|MiB|milliseconds|seconds|years)\\b");
 
     enum Kind {
         STRING,
@@ -62,8 +65,7 @@ record FlagSpec(String name, Kind kind, String defaultValue, List<String> choice
         return switch (kind) {
             case STRING, RETIRED -> value;
             case BOOL -> Boolean.valueOf(FlagValues.parseBool(value));
-            case UINT -> Long.valueOf(FlagValues.parseUnsigned(value));
-            case INT64 -> Long.valueOf(FlagValues.parseSigned(value));
+            case UINT, INT64 -> parseNumber(value);
             case DURATION -> {
                 try {
                     yield Duration.ofNanos(FlagValues.parseDurationNanos(value));
@@ -81,6 +83,21 @@ record FlagSpec(String name, Kind kind, String defaultValue, List<String> choice
                 yield value;
             }
         };
+    }
+
+    private Long parseNumber(String value) throws BadLiteral {
+        try {
+            return kind == Kind.UINT ? FlagValues.parseUnsigned(value) : FlagValues.parseSigned(value);
+        } catch (BadLiteral e) {
+            throw new BadLiteral(e.getMessage() + unitHint());
+        }
+    }
+
+    /// Returns what to add to Go's error for an invalid size or time; empty for other numbers. No unit is accepted,
+    /// because etcd would refuse it after a rollback.
+    String unitHint() {
+        var unit = UNIT.matcher(name.endsWith("-bytes") ? "in bytes" : name.endsWith("-megabytes") ? "in MiB" : help);
+        return unit.find() ? "; expected a whole number of " + unit.group(1) + ", without a unit or an exponent" : "";
     }
 
     /// Returns whether two valid values are equal after parsing.

@@ -413,7 +413,11 @@ final class CommandLineTest {
     void invalidEnvironmentVariableIsFatal() {
         assertThat(CommandLine.read(List.of(), Map.of("ETCD_HEARTBEAT_INTERVAL", "x")))
                 .isEqualTo(new Outcome.Fatal(
-                        "etcdmain", "invalid value \"x\" for ETCD_HEARTBEAT_INTERVAL: parse error", 1, List.of()));
+                        "etcdmain",
+                        "invalid value \"x\" for ETCD_HEARTBEAT_INTERVAL: parse error; expected a whole number"
+                                + " of milliseconds, without a unit or an exponent",
+                        1,
+                        List.of()));
     }
 
     @ParameterizedTest
@@ -466,5 +470,33 @@ final class CommandLineTest {
         assertThat(config().profiling()).isEqualTo(Config.Profiling.NONE);
         assertThat(config("--enable-pprof").profiling()).isEqualTo(Config.Profiling.SERVED);
         assertThat(config("--debug").profiling()).isEqualTo(Config.Profiling.SERVED);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "QUOTA_BACKEND_BYTES, 8GB, bytes",
+        "QUOTA_BACKEND_BYTES, 8.589934592e+09, bytes",
+        "MAX_REQUEST_BYTES, 10Mi, bytes",
+        "AUDIT_LOG_MAXSIZE, 100M, MiB",
+        "AUTH_TOKEN_TTL, 5m, seconds"
+    })
+    void amountWithAUnitIsRefusedWithTheExpectedForm(String variable, String value, String unit) {
+        assertThat(CommandLine.read(List.of(), Map.of("ETCD_" + variable, value)))
+                .isInstanceOfSatisfying(
+                        Outcome.Fatal.class,
+                        fatal -> assertThat(fatal.message())
+                                .contains(variable + ": parse error; expected a whole number of " + unit + ","));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"revision, 1h, 1", "revision, 3600000000000, 0", "revision, 0, 0", "revision, 0s, 0", "periodic, 1h, 0"
+    })
+    void durationInRevisionModeStartsWithAWarning(String mode, String retention, int warnings) {
+        var run = (Outcome.Run) read("--auto-compaction-mode=" + mode, "--auto-compaction-retention=" + retention);
+        assertThat(run.notes())
+                .filteredOn(note ->
+                        note.level() == Note.Level.WARNING && note.text().contains("never compacts"))
+                .hasSize(warnings)
+                .allMatch(note -> note.text().matches(".*mode=periodic, or .* number of revisions"));
     }
 }

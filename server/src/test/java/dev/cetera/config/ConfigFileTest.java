@@ -234,7 +234,7 @@ final class ConfigFileTest {
     void typeMismatchGetsGoErrorText(String text, String expectedDetail) throws IOException {
         assertThat(read(text.replace("\\n", "\n")))
                 .isInstanceOfSatisfying(Outcome.InvalidConfig.class, invalidConfig -> {
-                    assertThat(invalidConfig.message())
+                    assertThat(invalidConfig.message().replaceFirst("; expected a whole number of .*", ""))
                             .isEqualTo("error unmarshaling JSON: while decoding JSON: json: cannot unmarshal "
                                     + expectedDetail);
                     assertThat(invalidConfig.notes()).hasSize(1);
@@ -328,5 +328,10 @@ final class ConfigFileTest {
                         Outcome.InvalidConfig.class,
                         invalidConfig ->
                                 assertThat(invalidConfig.message()).isEqualTo("read " + dir + ": is a directory"));
+    }
+
+    @Test
+    void sizeWithAUnitIsRefusedWithTheExpectedForm() throws IOException {
+        assertThat(read("quota-backend-bytes: 8GB").toString()).contains("int64; expected a whole number of bytes");
     }
 }

@@ -63,9 +63,20 @@ public record Flag(String name, String shorthand, Kind kind, String defaultValue
     void check(String value) {
         switch (kind) {
             case BOOL -> GoStrconv.parseBool(value);
-            case INT -> GoStrconv.parseInt(value, 0);
+            case INT -> checkNumber(value);
             case DURATION -> parseDuration(value);
             case TEXT, LIST -> {}
+        }
+    }
+
+    private void checkNumber(String value) {
+        try {
+            var _ = GoStrconv.parseInt(value, 0);
+        } catch (IllegalArgumentException e) {
+            if (name.endsWith("-bytes") || usage.startsWith("bytes ")) {
+                throw new IllegalArgumentException(e.getMessage() + "; expected a whole number of bytes", e);
+            }
+            throw e;
         }
     }
 
