@@ -143,6 +143,13 @@ public final class Bolt implements Closeable {
         }
     }
 
+    /// Returns whether a file has this format, even if it is damaged.
+    public static boolean isBoltFile(Disk disk, Path path) throws IOException {
+        try (var file = disk.open(path, OpenMode.READ)) {
+            return MetaPages.exist(file);
+        }
+    }
+
     private static Meta readValidMeta(OpenFile openFile, Path path) throws IOException {
         var meta = MetaPages.read(openFile.file());
         long size = openFile.file().size();

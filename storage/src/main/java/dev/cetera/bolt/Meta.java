@@ -54,11 +54,14 @@ record Meta(
         record Invalid(String reason) implements Decoded {}
     }
 
+    /// The result for a page that is no meta page at all.
+    static final Decoded NO_MAGIC = new Decoded.Invalid("invalid database");
+
     /// Decodes the meta page at offset `offset`. A buffer that is too short yields an invalid result.
     static Decoded decode(ByteBuffer bytes, int offset) {
         var page = bytes.duplicate().order(ByteOrder.LITTLE_ENDIAN);
         if (page.limit() < offset + END_OFFSET || page.getInt(offset + BODY_OFFSET) != MAGIC) {
-            return new Decoded.Invalid("invalid database");
+            return NO_MAGIC;
         }
         if (page.getInt(offset + 20) != VERSION) {
             return new Decoded.Invalid("version mismatch");

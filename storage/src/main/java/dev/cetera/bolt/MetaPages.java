@@ -34,6 +34,11 @@ final class MetaPages {
         };
     }
 
+    /// Returns whether the first page has the magic number, or the second is valid.
+    static boolean exist(DiskFile file) throws IOException {
+        return !readAt(file, 0).equals(Meta.NO_MAGIC) || findSecondMeta(file) != null;
+    }
+
     private static Meta newer(Meta first, Meta.Decoded other) {
         return other instanceof Meta.Decoded.Valid(var second) && second.txid() > first.txid() ? second : first;
     }
