@@ -21,10 +21,12 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -210,5 +212,58 @@ class SnapshotRestoreTest extends DataDirFixture {
         }
         assertThat(CommandResult.runCtl("snapshot", "status", file.toString(), "-w", "json", "--output-release=3.3"))
                 .isEqualTo(new CommandResult(0, status + "\n", ""));
+    }
+
+    @Test
+    void compressedSnapshotIsReportedAsAnotherKindOfFile() throws Exception {
+        var file = path("snapshot.db.gz");
+        try (var out = new GZIPOutputStream(Files.newOutputStream(Path.of(file)))) {
+            Files.copy(writeSnapshot(0), out);
+        }
+        for (var command : List.of(
+                List.of("snapshot", "status", file),
+                List.of("hashkv", file),
+                List.of("snapshot", "restore", file, "--data-dir", path("new")),
+                List.of("snapshot", "restore", file, "--data-dir", path("new"), "--skip-hash-check"))) {
+            var result = CommandResult.runCtl(command.toArray(String[]::new));
+            assertThat(result.code()).isNotZero();
+            assertThat(result.err())
+                    .isEqualTo("Error: " + file + " is not a snapshot or a backend; if it is compressed or in an"
+                            + " archive, unpack it first\n");
+        }
+        assertThat(directory.resolve("new")).doesNotExist();
+    }
+
+    @Test
+    void backendWithoutItsFirstMetaPageIsStillRestored() throws Exception {
+        var content = Files.readAllBytes(createBackend("copied", 10, 0));
+        Arrays.fill(content, 0, 512, (byte) 0);
+        var file = Files.write(directory.resolve("db"), content).toString();
+
+        var result = CommandResult.runCtl("snapshot", "restore", file, "--data-dir", path("new"), "--skip-hash-check");
+
+        assertThat(result.code()).as(result.err()).isZero();
+    }
+
+    @Test
+    void noCommandCreatesAPathWithACarriageReturn() throws Exception {
+        var snapshot = writeSnapshot(0).toString();
+        var ca = path("ca.pem");
+        assertThat(CommandResult.runCtl("ca", "init", ca).code()).isZero();
+        var before = directory.toFile().list();
+        for (var command : List.of(
+                List.of("snapshot", "restore", snapshot, "--data-dir"),
+                List.of("snapshot", "restore", snapshot, "--data-dir", path("new"), "--wal-dir"),
+                List.of("snapshot", "save", "--endpoints=unix://" + path("absent")),
+                List.of("backup", "run", "--endpoints=unix://" + path("absent"), "--to"),
+                List.of("ca", "init"),
+                List.of("ca", "issue", ca, "user", "--output-dir"))) {
+            var line = new ArrayList<>(command);
+            line.add(path("created\r"));
+            var result = CommandResult.runCtl(line.toArray(String[]::new));
+            assertThat(result.code()).as("%s", command).isNotZero();
+            assertThat(result.err()).as("%s", command).contains("created\\r\" has a carriage return");
+            assertThat(directory.toFile().list()).containsExactlyInAnyOrder(before);
+        }
     }
 }

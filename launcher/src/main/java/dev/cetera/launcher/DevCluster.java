@@ -1,6 +1,7 @@
 package dev.cetera.launcher;
 
 import dev.cetera.config.CommandLine.Outcome;
+import dev.cetera.paths.NewPaths;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.BindException;
@@ -57,6 +58,7 @@ final class DevCluster {
     static int run(Outcome.Dev options, PrintStream out, PrintStream err) {
         try {
             checkPorts(options);
+            NewPaths.check("--data-dir", Path.of(options.dataDir()));
             boolean temporary = options.dataDir().isEmpty();
             var directory = temporary
                     ? Files.createTempDirectory("cetera-dev-")

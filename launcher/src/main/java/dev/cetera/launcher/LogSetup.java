@@ -9,6 +9,7 @@ import dev.cetera.logs.LogLevel;
 import dev.cetera.logs.LogOutput;
 import dev.cetera.logs.Logs;
 import dev.cetera.logs.RotatingFile;
+import dev.cetera.paths.NewPaths;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import java.io.FileOutputStream;
@@ -77,8 +78,10 @@ final class LogSetup {
     private LogOutput openFile(String name) throws IOException {
         var rotation = options.rotation();
         try {
+            var fileName = rotation == null ? LogFileUrl.toFileName(name) : name;
+            NewPaths.check("the path", Path.of(fileName));
             if (rotation == null) {
-                return LogOutput.of(new FileOutputStream(LogFileUrl.toFileName(name), true));
+                return LogOutput.of(new FileOutputStream(fileName, true));
             }
             return new RotatingFile(
                     Path.of(name),

@@ -16,6 +16,7 @@ import dev.cetera.embed.Cetera;
 import dev.cetera.embed.ClientSockets;
 import dev.cetera.embed.ConfigCheck;
 import dev.cetera.embed.NodeFactory;
+import dev.cetera.embed.PathCheck;
 import dev.cetera.embed.Standalone;
 import dev.cetera.heap.HeapPlan;
 import dev.cetera.http2.GrpcTcpMetrics;
@@ -211,6 +212,7 @@ public final class Main {
         logBanner(config, release);
         notes.stream().filter(note -> note.phase() == Phase.AFTER_BANNER).forEach(Main::log);
         try {
+            PathCheck.run(config); // discovery and the v2 proxy write before a member starts
             CryptoSetup.forMember(config);
             if (V2ProxyStep.isProxy(config)) {
                 return serveProxy(config, sockets, systemd);

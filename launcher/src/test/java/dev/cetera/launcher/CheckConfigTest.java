@@ -14,6 +14,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -170,5 +171,41 @@ final class CheckConfigTest {
         assertThat(run(List.of("--join=http://u:sesame@a:1"), Map.of()).err())
                 .contains("http://u:[hidden]@a:1")
                 .doesNotContain("sesame");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"data-dir, true", "data-dir, false", "wal-dir, false", "audit-log-path, false", "log-outputs, false"})
+    void pathWithQuotesIsNotCreated(String flag, boolean checkOnly) {
+        var args = flags("FILES --check-config=" + checkOnly);
+        args.add("--" + flag + "=" + untouched.resolve("\"path\""));
+
+        var result = run(args, Map.of());
+
+        assertThat(result.code()).isEqualTo(1);
+        assertThat(result.err()).contains("--" + flag, " has quotes");
+        assertThat(untouched).isEmptyDirectory();
+    }
+
+    @Test
+    void memberInADirectoryWithACarriageReturnIsAccepted() throws IOException {
+        var dataDir = files.resolve("data\r");
+        Files.createFile(Files.createDirectories(dataDir.resolve("member/snap")).resolve("db"));
+        var args = flags("FILES --check-config");
+        args.add("--data-dir=" + dataDir);
+
+        assertThat(run(args, Map.of()).out()).isEqualTo(ACCEPTED);
+    }
+
+    @Test
+    void damagedBlockOfACaBundleIsLogged() throws IOException {
+        var bundle = Files.writeString(files.resolve("bundle.pem"), "\n-----BEGIN CERTIFICATE-----\nAQ\n");
+        Files.writeString(bundle, Files.readString(new TestCa(files, "other").file()), StandardOpenOption.APPEND);
+        var args = flags("FILES --check-config --client-cert-auth");
+        args.add("--trusted-ca-file=" + bundle);
+
+        var result = run(args, Map.of());
+
+        assertThat(result.out()).isEqualTo(ACCEPTED);
+        assertThat(result.err()).contains("skipped the PEM block in line 2 of " + bundle);
     }
 }

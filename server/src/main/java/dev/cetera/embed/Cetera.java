@@ -69,6 +69,7 @@ public final class Cetera implements AutoCloseable {
             BooleanSupplier cancelled,
             BootstrapPermission bootstrapPermission)
             throws IOException {
+        PathCheck.run(config);
         sockets.tryListen();
         Interceptors.check(config.settings());
         JoinStep.Starter starter = () -> {

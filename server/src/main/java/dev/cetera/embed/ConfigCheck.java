@@ -17,6 +17,7 @@ public final class ConfigCheck {
     /// Throws the error that a start would end with, if the settings or their files are unusable. An unreadable
     /// CRL counts too.
     public static void run(Config config) throws IOException {
+        PathCheck.run(config);
         var security = config.security();
         boolean isMember = config.settings().get(MemberSetting.PROXY).equals("off");
         if (isMember) {

@@ -8,6 +8,7 @@ import dev.cetera.disk.Disk;
 import dev.cetera.disk.LockKind;
 import dev.cetera.disk.OpenMode;
 import dev.cetera.golang.GoStrconv;
+import dev.cetera.paths.NewPaths;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -36,6 +37,8 @@ final class BackupCommand {
         var source = Path.of(session.flags().text("data-dir"));
         var target = Path.of(session.flags().text("backup-dir"));
         var targetWal = wal(session, "backup-wal-dir", target);
+        NewPaths.check("--backup-dir", target);
+        NewPaths.check("--backup-wal-dir", targetWal);
         for (var directory : List.of(target.resolve("member"), targetWal)) {
             if (!RestoreDirectories.isAbsentOrEmpty(directory)) {
                 throw new IOException("expected " + GoStrconv.quote(directory.toString()) + " to be empty");

@@ -19,6 +19,7 @@ import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.EventLoops;
 import dev.cetera.net.ListenOptions;
 import dev.cetera.net.ListenerSecurity;
+import dev.cetera.paths.NewPaths;
 import dev.cetera.proxy.grpc.call.Namespace;
 import dev.cetera.proxy.grpc.watch.WatchLimits;
 import dev.cetera.rpc.RpcLimits;
@@ -154,6 +155,7 @@ public final class GrpcProxy implements AutoCloseable {
                 !trustedCaFile.isEmpty(),
                 false);
         if (tlsConfig.isEmpty() && flags.get(ProxySetting.AUTO_TLS)) {
+            NewPaths.check("--data-dir", Path.of(flags.get(ProxySetting.DATA_DIR)));
             tlsConfig = SelfSigned.loadOrGenerate(
                     Path.of(flags.get(ProxySetting.DATA_DIR), "fixtures", "proxy"),
                     List.of(listenAddress.getHostString()),

@@ -11,6 +11,7 @@ import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.golang.GoStrconv;
+import dev.cetera.paths.NewPaths;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
@@ -67,6 +68,7 @@ public final class CaCommands {
     private static void init(Session session) throws CommandException, IOException {
         session.require(session.args().size() == 1, "ca init takes one argument: the file");
         var file = Path.of(session.arg(0));
+        NewPaths.check("the file", file);
         var ca = ClusterCa.generate(Instant.now(), validity(session));
         try {
             ClusterCaFile.create(file, ca);

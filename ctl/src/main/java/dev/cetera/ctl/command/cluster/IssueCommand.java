@@ -7,6 +7,7 @@ import dev.cetera.ca.Port;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.paths.NewPaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,6 +39,7 @@ final class IssueCommand {
                 : now.plus(validity).truncatedTo(ChronoUnit.SECONDS);
 
         // Everything is checked before the first file is written.
+        NewPaths.check("--output-dir", Path.of(flags.text("output-dir")));
         var writes = new ArrayList<PendingWrite>();
         try {
             for (var port : peer ? List.of(Port.CLIENT, Port.PEER) : List.of(Port.CLIENT)) {

@@ -16,6 +16,7 @@ import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.endpoint.Hosts;
 import dev.cetera.golang.GoStrconv;
+import dev.cetera.paths.NewPaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -79,6 +80,10 @@ final class BackupRun {
         session.require(spoolLimit >= MIN_SPOOL_BYTES, "--spool-limit must be at least " + MIN_SPOOL_BYTES);
         var encryption = StoreFlags.encryption(session);
         boolean remote = ObjectStore.isRemote(location);
+        if (!remote) {
+            NewPaths.check("--to", Path.of(location));
+        }
+        NewPaths.check("--spool-dir", Path.of(session.flags().text("spool-dir")));
         var store = StoreFlags.store(
                 session,
                 remote

@@ -14,6 +14,7 @@ import dev.cetera.ctl.snapshot.Restore;
 import dev.cetera.ctl.snapshot.RestoreDirectories;
 import dev.cetera.disk.Disk;
 import dev.cetera.endpoint.Hosts;
+import dev.cetera.paths.NewPaths;
 import dev.cetera.version.Feature;
 import java.io.IOException;
 import java.net.UnknownHostException;
@@ -37,7 +38,7 @@ record RestoreDestination(Session session, Path dataDirectory, Path walDirectory
     }
 
     /// Validates the flags and checks that the target directories are absent or empty.
-    static RestoreDestination of(Session session) throws CommandException {
+    static RestoreDestination of(Session session) throws CommandException, IOException {
         var flags = session.flags();
         var name = flags.text("name");
         var _ = memberId(bootstrap(session, ""), name);
@@ -45,6 +46,8 @@ record RestoreDestination(Session session, Path dataDirectory, Path walDirectory
         var wal = flags.text("wal-dir").isEmpty()
                 ? dataDir.resolve("member").resolve("wal")
                 : Path.of(flags.text("wal-dir"));
+        NewPaths.check("--data-dir", dataDir);
+        NewPaths.check("--wal-dir", wal);
         if (!RestoreDirectories.isAbsentOrEmpty(dataDir)) {
             var problem = session.has(Feature.CTL_NOT_EMPTY_ERROR) ? " not empty or could not be read" : " exists";
             throw new CommandException(ExitCode.INVALID_INPUT, "data-dir " + quote(dataDir.toString()) + problem);

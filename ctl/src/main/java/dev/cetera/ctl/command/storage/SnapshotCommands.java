@@ -13,6 +13,7 @@ import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Progress;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.ctl.snapshot.BackendCheck;
 import dev.cetera.ctl.snapshot.KeyHistory;
 import dev.cetera.ctl.snapshot.SnapshotFile;
 import dev.cetera.ctl.snapshot.SnapshotStatus;
@@ -21,6 +22,7 @@ import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.golang.GoHumanize;
 import dev.cetera.mvcc.Outcome;
+import dev.cetera.paths.NewPaths;
 import dev.cetera.schema.Revision;
 import dev.cetera.version.Feature;
 import java.io.IOException;
@@ -89,6 +91,9 @@ public final class SnapshotCommands {
 
     private static void save(Session session) throws CommandException, IOException {
         session.require(session.args().size() == 1, "snapshot save expects one argument");
+        if (!ObjectStore.isRemote(session.arg(0))) {
+            NewPaths.check("the file", Path.of(session.arg(0)));
+        }
         var encryption = StoreFlags.encryption(session);
         var v2Keys = new V2KeysWarning(session);
         var version = encryption.isEnabled() || ObjectStore.isRemote(session.arg(0))
@@ -191,6 +196,7 @@ public final class SnapshotCommands {
             var stored = StoredSnapshot.isRemoteOrEncrypted(session) ? StoredSnapshot.of(session) : null;
             var path = stored == null ? existingFile(session) : Path.of(stored.name());
             var disk = stored == null ? Disk.real() : stored.download(StoreFlags.decryption(session));
+            BackendCheck.require(disk, path, session.arg(0));
             var status = SnapshotStatus.of(disk, path);
             var scratch = session.terminal().temporaryDirectory();
             long keys = showStorageVersion ? KeyHistory.liveKeys(disk, path, scratch) : status.totalKeys();
@@ -211,6 +217,7 @@ public final class SnapshotCommands {
         session.require(session.args().size() == 1, "hashkv requires exactly one argument");
         var path = existingFile(session);
         try {
+            BackendCheck.require(Disk.real(), path, session.arg(0));
             var scratch = session.terminal().temporaryDirectory();
             switch (KeyHistory.hash(Disk.real(), path, session.flags().number("rev"), scratch)) {
                 case Outcome.Success(var hash) ->
@@ -270,11 +277,23 @@ public final class SnapshotCommands {
     private static void copy(Session session, InputStream source, Path snapDirectory, Progress progress)
             throws CommandException, IOException {
         var checks = session.flags().isTrue("skip-hash-check") ? SnapshotFile.Checks.NONE : SnapshotFile.Checks.HASH;
+        var copy = snapDirectory.resolve("db");
         try {
-            SnapshotFile.copy(source, snapDirectory.resolve("db"), checks, progress::add);
+            SnapshotFile.copy(source, copy, checks, progress::add);
         } catch (SnapshotFile.MissingHashException e) {
+            requireBackend(session, copy);
             throw CommandException.badArguments(String.valueOf(e.getMessage()));
         } catch (SnapshotFile.WrongHashException e) {
+            requireBackend(session, copy);
+            throw new CommandException(ExitCode.INVALID_INPUT, e.getMessage());
+        }
+        requireBackend(session, copy);
+    }
+
+    private static void requireBackend(Session session, Path copy) throws CommandException, IOException {
+        try {
+            BackendCheck.require(Disk.real(), copy, session.arg(0));
+        } catch (BackendCheck.NoBackendException e) {
             throw new CommandException(ExitCode.INVALID_INPUT, e.getMessage());
         }
     }
