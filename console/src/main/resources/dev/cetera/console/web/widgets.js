@@ -234,9 +234,9 @@ function useCloseGuard(active, onEscape) {
 }
 
 /**
- * A modal dialog. With `submit` it confirms a change, stays open while that runs, and shows its failure. `submit`
- * resolves to false to keep the dialog open. While the dialog is `dirty`, Escape asks before it closes. With `onStop`,
- * Escape and the Stop button call that and leave the dialog open.
+ * A modal dialog. With `submit` it confirms a change, stays open while that runs, and shows its failure until a field
+ * changes. `submit` resolves to false to keep the dialog open. While the dialog is `dirty`, Escape asks before it closes.
+ * With `onStop`, Escape and the Stop button call that and leave the dialog open.
  * @param {{title: string, onClose: () => void, verb?: string, danger?: boolean, wide?: boolean, dirty?: boolean,
  *   onStop?: () => void, submit?: () => Promise<unknown>, children?: Children}} props
  */
@@ -264,7 +264,7 @@ export function Dialog({ title, onClose, verb, danger, wide, dirty = false, onSt
   return dialog(
     { ref: element, class: wide ? "wide" : undefined, "aria-label": title, onClose },
     form(
-      { onSubmit },
+      { onSubmit, onInput: () => setError("") },
       h2("", title),
       children,
       error && banner("bad", error),

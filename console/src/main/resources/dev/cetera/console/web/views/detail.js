@@ -113,7 +113,7 @@ export function KeyDetail({ name, query, allowWrites, generation, onDone }) {
   const detail = useResource("value", { key: name, revision, stale, format: query.get("format")?.toUpperCase(), whole, reveal }, { generation });
   const { data, error } = detail;
   const writable = allowWrites && !revision;
-  const [restoreFailure, restore] = useRestore(name, onDone);
+  const [restoreFailure, restore] = useRestore(name, onDone, [query, openDialog]);
 
   // Polling needs none of the few streams, and transfers the value only after it has changed. A copy never changes.
   /** @type {import("../api.js").Resource<{modRevision: number}>} */

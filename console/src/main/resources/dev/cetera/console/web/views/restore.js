@@ -1,5 +1,5 @@
 // Restores an earlier version of a key, or a deleted key, with one click.
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { asApiError, change, useResource } from "../api.js";
 import { a } from "../dom.js";
 import { number } from "../format.js";
@@ -13,11 +13,13 @@ import { action, banner, changeFailure, loaded, notice } from "../widgets.js";
  * at `modRevision`.
  * @param {string} key
  * @param {() => void} onDone
+ * @param {unknown[]} context a change of any element removes the banner
  * @returns {[import("../dom.js").Children, Restore]}
  */
-export function useRestore(key, onDone) {
+export function useRestore(key, onDone, context) {
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState("");
+  useEffect(() => setError(""), context);
   return [
     error && banner("bad", `Restore failed: ${error}`),
     async (revision, modRevision) => {

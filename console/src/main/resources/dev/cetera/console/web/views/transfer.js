@@ -165,11 +165,17 @@ export function Import({ onClose, onDone }) {
   };
 
   /** @param {{currentTarget: HTMLInputElement}} event */
-  const onChange = ({ currentTarget }) => {
+  const onInput = ({ currentTarget }) => {
     setFile(currentTarget.files?.[0] ?? null);
     setPrefix(null);
     setOverwrite(false);
   };
+
+  /**
+   * Chromium reports a second choice of the same path as a cancellation, although the file may have been corrected.
+   * @param {{currentTarget: HTMLInputElement}} event
+   */
+  const onCancel = ({ currentTarget }) => currentTarget.files?.[0] !== file && currentTarget.dispatchEvent(new Event("input", { bubbles: true }));
 
   if (progress?.done) return h(Dialog, { title: "Import keys", onClose }, banner("good", `Imported ${count(progress.written, "key")}.`));
   const disabled = progress !== null;
@@ -183,7 +189,7 @@ export function Import({ onClose, onDone }) {
       onStop: progress ? cancel : undefined,
       onClose,
     },
-    label("", "JSON file from an export", input({ type: "file", name: "file", accept: ".json,application/json", disabled, onChange })),
+    label("", "JSON file from an export", input({ type: "file", name: "file", accept: ".json,application/json", disabled, onInput, onCancel })),
     (plan || prefix !== null) && textField("Import under the prefix", { name: "prefix", value: prefix ?? plan?.prefix, disabled }, setPrefix),
     error ? banner("bad", `Cannot import: ${error}`) : plan ? !progress && preview(plan, overwrite, setOverwrite) : file && loading("Checking…"),
     progress && div("muted", progress.written ? `${number(progress.written)} of ${count(writes, "key")}` : "Checking the entries…", meter(progress.written / writes)),
