@@ -3,7 +3,7 @@ import { h, render } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { adoptToken, useResource } from "./api.js";
 import { a, button, dd, div, dl, dt, img, kbd, main, nav, span } from "./dom.js";
-import { currentRoute, link } from "./route.js";
+import { currentRoute, link, onNavigation } from "./route.js";
 import { AccessView } from "./views/access.js";
 import { ClusterView } from "./views/cluster.js";
 import { KeysView } from "./views/keys.js";
@@ -90,7 +90,7 @@ function App() {
   /** @type {import("./api.js").Resource<import("./api.js").Settings>} */
   const settings = useResource("settings", {});
   useLayoutEffect(() => {
-    addEventListener("hashchange", () => (adoptToken() ? location.reload() : setRoute(currentRoute())));
+    onNavigation(() => (adoptToken() ? location.reload() : setRoute(currentRoute())));
     addEventListener("keydown", onKeyDown);
   }, []);
   const current = VIEWS.find(({ name }) => name === route.view) ?? VIEWS[0];

@@ -3,6 +3,17 @@ import { encode } from "./api.js";
 
 /** @typedef {{query: URLSearchParams, settings: import("./api.js").Settings}} ViewProps */
 
+/** A cancelable event of the window. If it is canceled, the view stays, and `history.back()` leads to the destination. */
+export const BEFORE_NAVIGATION = "beforenavigation";
+
+/** @param {() => void} listener is called after each navigation within the console that is not canceled */
+export function onNavigation(listener) {
+  addEventListener("hashchange", ({ oldURL }) => {
+    if (dispatchEvent(new Event(BEFORE_NAVIGATION, { cancelable: true }))) listener();
+    else history.pushState(null, "", oldURL);
+  });
+}
+
 export function currentRoute() {
   const [, view = "", query = ""] = /^#\/(\w*)\??(.*)$/.exec(location.hash) ?? [];
   return { view, query: new URLSearchParams(query) };

@@ -4,9 +4,10 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { asApiError } from "./api.js";
 import { a, button, dialog, div, form, h1, h2, header, input, label, p, path, section, span, svg } from "./dom.js";
 import { table, tbody, th, thead, tr } from "./dom.js";
-import { navigate } from "./route.js";
+import { BEFORE_NAVIGATION, navigate } from "./route.js";
 
 /** @typedef {import("./dom.js").Children} Children */
+/** @typedef {"escape" | "navigation"} Attempt */
 
 const ICONS = {
   cluster: "M4 4h16v6H4zM4 14h16v6H4zM8 7h.01M8 17h.01",
@@ -211,23 +212,28 @@ export function QueryField({ name, query, placeholder, numeric, clears, shortcut
 }
 
 /**
- * While `active`, calls `onEscape` instead of letting Escape close the dialog, and asks before the page unloads.
+ * While `active`, calls `onAttempt` instead of letting Escape or a navigation close the dialog, and asks before the page
+ * unloads.
+ * @param {import("preact").RefObject<HTMLDialogElement | null>} element
  * @param {boolean} active
- * @param {() => void} onEscape
+ * @param {(attempt: Attempt) => void} onAttempt
  */
-function useCloseGuard(active, onEscape) {
+function useCloseGuard(element, active, onAttempt) {
+  const latest = useRef(onAttempt);
+  latest.current = onAttempt;
   useLayoutEffect(() => {
     if (!active) return undefined;
     const controller = new AbortController();
     const { signal } = controller;
-    // Browsers do not let a page refuse the dialog's cancel event twice in a row, so the key is intercepted too.
-    /** @param {Event} event */
-    const intercept = (event) => {
+    /** @type {(event: Event, attempt: Attempt) => void} */
+    const intercept = (event, attempt) => {
       event.preventDefault();
-      onEscape();
+      latest.current(attempt);
     };
-    addEventListener("keydown", (event) => event.key === "Escape" && !event.isComposing && intercept(event), { signal });
-    addEventListener("cancel", intercept, { signal, capture: true });
+    // Browsers do not let a page refuse the dialog's cancel event twice in a row, so the key is intercepted too.
+    addEventListener("keydown", (event) => event.key === "Escape" && !event.isComposing && intercept(event, "escape"), { signal });
+    element.current?.addEventListener("cancel", (event) => event.target === element.current && intercept(event, "escape"), { signal });
+    addEventListener(BEFORE_NAVIGATION, (event) => element.current?.open && intercept(event, "navigation"), { signal });
     addEventListener("beforeunload", (event) => event.preventDefault(), { signal });
     return () => controller.abort();
   }, [active]);
@@ -235,8 +241,8 @@ function useCloseGuard(active, onEscape) {
 
 /**
  * A modal dialog. With `submit` it confirms a change, stays open while that runs, and shows its failure until a field
- * changes. `submit` resolves to false to keep the dialog open. While the dialog is `dirty`, Escape asks before it closes.
- * With `onStop`, Escape and the Stop button call that and leave the dialog open.
+ * changes. `submit` resolves to false to keep the dialog open. While the dialog is `dirty`, Escape and a navigation ask
+ * first. With `onStop`, they and the Stop button call that and leave the dialog open.
  * @param {{title: string, onClose: () => void, verb?: string, danger?: boolean, wide?: boolean, dirty?: boolean,
  *   onStop?: () => void, submit?: () => Promise<unknown>, children?: Children}} props
  */
@@ -244,10 +250,14 @@ export function Dialog({ title, onClose, verb, danger, wide, dirty = false, onSt
   const element = useRef(/** @type {HTMLDialogElement | null} */ (null));
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState("");
-  const [asking, setAsking] = useState(false);
-  useCloseGuard(dirty || onStop !== undefined, onStop ?? (() => setAsking((previous) => !previous)));
+  const [asking, setAsking] = useState(/** @type {Attempt | null} */ (null));
+  useCloseGuard(element, dirty || onStop !== undefined, onStop ?? ((attempt) => setAsking(asking && attempt === "escape" ? null : attempt)));
   useLayoutEffect(() => element.current?.showModal(), []);
   const close = () => element.current?.close();
+  const discard = () => {
+    close();
+    if (asking === "navigation") history.back();
+  };
   /** @param {Event} event */
   const onSubmit = async (event) => {
     event.preventDefault();
@@ -272,8 +282,8 @@ export function Dialog({ title, onClose, verb, danger, wide, dirty = false, onSt
         ? div(
             { key: "discard", class: "banner warn discard", role: "alert" },
             span("grow strong", "Discard your changes?"),
-            action("Keep editing", () => setAsking(false)),
-            action("Discard", close, "danger"),
+            action("Keep editing", () => setAsking(null)),
+            action("Discard", discard, "danger"),
           )
         : div(
             "actions",

@@ -64,7 +64,7 @@ export function Compact({ onClose, onDone }) {
   };
   return h(
     Dialog,
-    { title: "Compact the history?", verb: "Compact", danger: true, submit, onClose },
+    { title: "Compact the history?", verb: "Compact", danger: true, dirty: typed !== "", submit, onClose },
     loaded(history, (span) =>
       span.oldest === span.current
         ? p("", "There is no history to discard.")

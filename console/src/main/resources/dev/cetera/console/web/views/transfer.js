@@ -66,7 +66,7 @@ export function Export({ prefix: initial, revision, stale, onClose }) {
   }
   return h(
     Dialog,
-    { title: "Export keys", verb: "Export", submit, onClose },
+    { title: "Export keys", verb: "Export", dirty: prefix !== initial, submit, onClose },
     p("", `Saves the keys and values ${revision ? `as of revision ${revision} ` : ""}as a JSON file, without their leases.`),
     stale && banner("warn", "They come from one member's copy, which may lack recent writes."),
     textField("Prefix; empty for all keys", { name: "prefix", value: prefix }, setPrefix),
@@ -185,6 +185,7 @@ export function Import({ onClose, onDone }) {
       title: "Import keys",
       verb: writes ? `Import ${count(writes, "key")}` : "Import",
       danger: overwrite,
+      dirty: prefix !== null,
       submit: writes ? submit : undefined,
       onStop: progress ? cancel : undefined,
       onClose,
