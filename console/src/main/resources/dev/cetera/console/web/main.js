@@ -2,6 +2,7 @@
 import { h, render } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { adoptToken, useResource } from "./api.js";
+import { ignoreRepeats } from "./clicks.js";
 import { a, button, dd, div, dl, dt, img, kbd, main, nav, span } from "./dom.js";
 import { currentRoute, link, onNavigation } from "./route.js";
 import { AccessView } from "./views/access.js";
@@ -128,6 +129,7 @@ function App() {
 }
 
 adoptToken();
+ignoreRepeats();
 document.documentElement.dataset.theme =
   localStorage.getItem(THEME) ?? (matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light");
 render(h(App, null), /** @type {HTMLElement} */ (document.getElementById("app")));

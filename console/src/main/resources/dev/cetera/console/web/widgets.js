@@ -2,6 +2,7 @@
 import { h } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { asApiError } from "./api.js";
+import { useSettled } from "./clicks.js";
 import { a, button, dialog, div, form, h1, h2, header, input, label, p, path, section, span, svg } from "./dom.js";
 import { table, tbody, th, thead, tr } from "./dom.js";
 import { BEFORE_NAVIGATION, navigate } from "./route.js";
@@ -252,6 +253,7 @@ export function Dialog({ title, onClose, verb, danger, wide, dirty = false, onSt
   const [error, setError] = useState("");
   const [asking, setAsking] = useState(/** @type {Attempt | null} */ (null));
   useCloseGuard(element, dirty || onStop !== undefined, onStop ?? ((attempt) => setAsking(asking && attempt === "escape" ? null : attempt)));
+  const ready = useSettled(`${title} ${busy}`) && !busy;
   useLayoutEffect(() => element.current?.showModal(), []);
   const close = () => element.current?.close();
   const discard = () => {
@@ -261,7 +263,7 @@ export function Dialog({ title, onClose, verb, danger, wide, dirty = false, onSt
   /** @param {Event} event */
   const onSubmit = async (event) => {
     event.preventDefault();
-    if (!submit || busy) return;
+    if (!submit || !ready) return;
     setBusy(true);
     setError("");
     try {
@@ -288,7 +290,7 @@ export function Dialog({ title, onClose, verb, danger, wide, dirty = false, onSt
         : div(
             "actions",
             onStop ? action("Stop", onStop) : action(verb ? "Cancel" : "Close", close),
-            verb && button({ class: `button ${danger ? "danger" : "primary"}`, disabled: busy || !submit }, busy ? "Working…" : verb),
+            verb && button({ class: `button ${danger ? "danger" : "primary"}`, disabled: !submit || !ready }, busy ? "Working…" : verb),
           ),
     ),
   );

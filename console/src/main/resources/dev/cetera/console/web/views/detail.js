@@ -130,7 +130,7 @@ export function KeyDetail({ name, query, allowWrites, generation, onDone }) {
   const current = revision ? latest : displayed;
   /** @type {RestoreButton} */
   const restoreButton = (modRevision, readableAt) =>
-    allowWrites && current !== undefined && modRevision !== current && action("Restore", () => restore(readableAt, current), "small");
+    allowWrites && current !== undefined && modRevision !== current && restore(readableAt, current, "small");
 
   /** @param {Detail} shown */
   const body = ({ metadata, formats, rendering }) => {

@@ -1,16 +1,24 @@
 // Restores an earlier version of a key, or a deleted key, with one click.
+import { h } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { asApiError, change, useResource } from "../api.js";
-import { a } from "../dom.js";
+import { useSettled } from "../clicks.js";
+import { a, button } from "../dom.js";
 import { number } from "../format.js";
 import { linkWith, navigate } from "../route.js";
-import { action, banner, changeFailure, loaded, notice } from "../widgets.js";
+import { banner, changeFailure, loaded, notice } from "../widgets.js";
 
-/** @typedef {(revision: number, modRevision: number) => void} Restore */
+/** @typedef {(revision: number, modRevision: number, style: string) => import("../dom.js").Children} Restore */
+
+/** @param {{busy: boolean, style: string, onClick: () => void}} props */
+function RestoreButton({ busy, style, onClick }) {
+  const ready = useSettled(busy) && !busy;
+  return button({ type: "button", class: `button ${style}`, disabled: !ready, onClick }, "Restore");
+}
 
 /**
- * Returns the banner of a failed restore, and a function that writes the value as of `revision` if the key is still
- * at `modRevision`.
+ * Returns the banner of a failed restore, and a function that creates a button. That writes the value as of `revision`
+ * if the key is still at `modRevision`.
  * @param {string} key
  * @param {() => void} onDone
  * @param {unknown[]} context a change of any element removes the banner
@@ -20,21 +28,22 @@ export function useRestore(key, onDone, context) {
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState("");
   useEffect(() => setError(""), context);
+  /** @type {(revision: number, modRevision: number) => Promise<void>} */
+  const restore = async (revision, modRevision) => {
+    setBusy(true);
+    setError("");
+    try {
+      await change("restore", { key, revision, modRevision });
+      navigate({ revision: null, from: null, to: null });
+    } catch (thrown) {
+      setError(changeFailure(asApiError(thrown)));
+    }
+    setBusy(false);
+    onDone();
+  };
   return [
     error && banner("bad", `Restore failed: ${error}`),
-    async (revision, modRevision) => {
-      if (busy) return;
-      setBusy(true);
-      setError("");
-      try {
-        await change("restore", { key, revision, modRevision });
-        navigate({ revision: null, from: null, to: null });
-      } catch (thrown) {
-        setError(changeFailure(asApiError(thrown)));
-      }
-      setBusy(false);
-      onDone();
-    },
+    (revision, modRevision, style) => h(RestoreButton, { key: `${revision} ${modRevision}`, busy, style, onClick: () => restore(revision, modRevision) }),
   ];
 }
 
@@ -53,7 +62,7 @@ export function MissingKey({ name, stale, generation, restore }) {
           "This key does not exist",
           `It was deleted at revision ${number(revision)}.`,
           a({ href: linkWith({ revision: revision - 1 }) }, "View its last version"),
-          restore && action("Restore", () => restore(revision - 1, 0), "primary"),
+          restore?.(revision - 1, 0, "primary"),
         ),
   );
 }
