@@ -11,6 +11,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -36,9 +37,9 @@ public final class Leases {
         this.leases = leases;
     }
 
-    /// Lists a page of the leases whose hexadecimal ID starts with `idPrefix`.
+    /// Lists a page of the leases whose hexadecimal ID starts with `idPrefix`, in either case.
     public Page list(String idPrefix, long offset) {
-        var normalizedPrefix = idPrefix.replaceFirst("^0+", "");
+        var normalizedPrefix = idPrefix.strip().toLowerCase(Locale.ROOT).replaceFirst("^(0x)?0*", "");
         var ids = candidates(normalizedPrefix).stream()
                 .filter(id -> Long.toHexString(id).startsWith(normalizedPrefix))
                 .sorted()

@@ -61,6 +61,15 @@ export function notice(name, title, ...explanation) {
 }
 
 /**
+ * Stands in for the keys of an empty prefix or store.
+ * @param {string | null} prefix
+ * @param {Children} [advice] shown for a prefix
+ */
+export function noKeys(prefix, advice) {
+  return prefix ? notice("search", "No match", "No key starts with this prefix.", advice) : notice("empty", "No keys", "The store is empty.");
+}
+
+/**
  * A warning, or with the tone `good` a confirmation.
  * @param {string} tone
  * @param {Children[]} content

@@ -36,20 +36,22 @@ function userRow({ name, roles }) {
  * @param {string[]} columns
  * @param {import("../dom.js").Children[]} rows
  * @param {number} total
+ * @param {string | null} search
  */
-function listing(title, columns, rows, total) {
+function listing(title, columns, rows, total, search) {
   const note = total > rows.length ? `The first ${rows.length} of ${number(total)}; search for others` : number(total);
-  return card(title, span("muted small", note), total ? dataTable(columns, rows) : p("card-note", `No ${title.toLowerCase()}.`));
+  return card(title, span("muted small", note), total ? dataTable(columns, rows) : p("card-note", search ? "No match." : `No ${title.toLowerCase()}.`));
 }
 
 /** @param {import("../route.js").ViewProps} props */
 export function AccessView({ query }) {
+  const name = query.get("name");
   /** @type {import("../api.js").Resource<Listing>} */
-  const access = useResource("access", { name: query.get("name") });
+  const access = useResource("access", { name });
   const enabled = access.data?.enabled ?? null;
   /** @param {Listing} data */
   const show = ({ users, userCount, roles, roleCount }) =>
-    div("columns", listing("Users", ["User", "Roles"], users.map(userRow), userCount), listing("Roles", ["Role", "Permissions"], roles.map(roleRow), roleCount));
+    div("columns", listing("Users", ["User", "Roles"], users.map(userRow), userCount, name), listing("Roles", ["Role", "Permissions"], roles.map(roleRow), roleCount, name));
   return [
     pageHeader(
       "Access",

@@ -60,9 +60,11 @@ function leaseRow(lease, actions) {
 
 /**
  * @param {Page} page
+ * @param {string | null} search
  * @param {(lease: Lease) => import("../dom.js").Children} actions
  */
-function show({ leases, offset, pageSize, total }, actions) {
+function show({ leases, offset, pageSize, total }, search, actions) {
+  if (!total && search) return notice("search", "No match", "No lease has a hexadecimal ID that starts like this. It may have expired.");
   if (!total) return notice("empty", "No leases", "Leases appear here when clients grant them.");
   const pager = div(
     "pager",
@@ -82,7 +84,7 @@ export function LeasesView({ query, settings }) {
     settings.allowWrites && keyCount !== null && action("Revoke", () => showDialog(Revoke, { id, onDone: page.reload }), "small destructive");
   return [
     pageHeader("Leases", h(QueryField, { name: "id", query, placeholder: "Search by lease ID", clears: "offset" })),
-    loaded(page, (data) => show(data, actions), "To list leases, the user must be able to read all their keys. Search by a whole ID to see one."),
+    loaded(page, (data) => show(data, query.get("id"), actions), "To list leases, the user must be able to read all their keys. Search by a whole ID to see one."),
     openDialog,
   ];
 }

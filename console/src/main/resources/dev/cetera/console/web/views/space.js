@@ -5,7 +5,7 @@ import { useResource } from "../api.js";
 import { a, code, div, li, nav, span, ul } from "../dom.js";
 import { bytes, count, folderOf, number, seriesColor } from "../format.js";
 import { link, linkWith } from "../route.js";
-import { action, badge, card, loaded, meter, notice, pageHeader, QueryField, segments } from "../widgets.js";
+import { action, badge, card, loaded, meter, noKeys, notice, pageHeader, QueryField, segments } from "../widgets.js";
 import { amount, firstBranch, largest, linkTo, Treemap } from "./treemap.js";
 
 /** @typedef {import("./treemap.js").Usage} Usage */
@@ -66,7 +66,7 @@ function Scan({ query }) {
 
   /** @param {Progress} result */
   const show = ({ usage, done }) => {
-    if (done && !usage.keys) return notice("empty", "No keys", "There is nothing to measure under this prefix.");
+    if (done && !usage.keys) return noKeys(query.get("prefix"));
     const root = firstBranch(usage);
     const map = root.children.length ? h(Treemap, { root, measure }) : notice("space", "Evenly spread", "No key or folder under this prefix stands out.");
     return div(

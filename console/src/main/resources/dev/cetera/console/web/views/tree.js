@@ -5,7 +5,7 @@ import { useResource } from "../api.js";
 import { a, button, div, span } from "../dom.js";
 import { folderOf, number } from "../format.js";
 import { linkWith } from "../route.js";
-import { failure, icon, loading, notice } from "../widgets.js";
+import { failure, icon, loading, noKeys } from "../widgets.js";
 
 /** @typedef {{key: string, keys: number}} Entry */
 /** @typedef {{revision: string | null, stale: string | null, selected: string | null, generation: number}} Context */
@@ -84,8 +84,7 @@ function Page(props) {
     return error ? failure(error, "Search for a prefix that this user may read.") : loading();
   }
   if (first && !data.entries.length) {
-    const deleted = prefix && !context.revision && a({ href: linkWith({ key: prefix }) }, "Look for a deleted key with this name");
-    return notice("empty", "No keys", prefix ? "No key starts with this prefix." : "The store is empty.", deleted);
+    return noKeys(prefix, !context.revision && a({ href: linkWith({ key: prefix }) }, "Look for a deleted key with this name"));
   }
   const alone = !from && data.entries.length === 1;
   return [
