@@ -65,7 +65,10 @@ public final class ChangeFeed {
     public record Activity(String prefix, long changes) {}
 
     /// The latest changes since the previous update, and the counts since the stream began.
-    public record Update(List<Change> changes, long total, List<Activity> busiest, boolean connected) {}
+    ///
+    /// @param hasQuorum whether the cluster serves linearizable reads in time
+    public record Update(
+            List<Change> changes, long total, List<Activity> busiest, boolean connected, boolean hasQuorum) {}
 
     public ChangeFeed(KV kv, Watch watch, BooleanSupplier connected, Key prefix) {
         this.kv = kv;
@@ -84,13 +87,14 @@ public final class ChangeFeed {
         }
         // A read fails within the timeout if the cluster is down; opening a watch would block indefinitely.
         long revision = new KeyTree(kv, scope).count(prefix, 0).revision();
+        var quorum = new QuorumProbe(kv, ranges.getFirst());
         var watches = new ArrayList<WatchIterator>();
         try {
             for (var range : ranges) {
                 watches.add(watch.begin(range, WatchOption.DEFAULTS.withStartRevision(revision + 1)));
             }
             while (true) {
-                sink.send(takeUpdate());
+                sink.send(takeUpdate(quorum.poll()));
                 for (var events : watches) {
                     collect(events, UPDATE_INTERVAL.dividedBy(watches.size()));
                 }
@@ -159,7 +163,7 @@ public final class ChangeFeed {
                 .toList();
     }
 
-    private Update takeUpdate() {
+    private Update takeUpdate(boolean hasQuorum) {
         var changes = latestChanges.stream()
                 .sorted(Comparator.comparingLong(Change::revision))
                 .toList();
@@ -167,6 +171,6 @@ public final class ChangeFeed {
         var busiest = busiest(REPORTED_PREFIXES).stream()
                 .map(entry -> new Activity(ByteText.of(entry.getKey()), entry.getValue()))
                 .toList();
-        return new Update(changes, total, busiest, connected.getAsBoolean());
+        return new Update(changes, total, busiest, connected.getAsBoolean(), hasQuorum);
     }
 }

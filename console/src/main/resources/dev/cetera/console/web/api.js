@@ -5,11 +5,12 @@ import { useEffect, useState } from "preact/hooks";
 /** @typedef {{endpoints: string[], user: string | null, allowWrites: boolean}} Settings */
 /**
  * @template T
- * @typedef {{data?: T, error?: ApiError, reload: () => void}} Resource
+ * @typedef {{data?: T, error?: ApiError, overdue?: boolean, reload: () => void}} Resource
  */
 
 const TOKEN = "cetera.token";
 const RETRY_MILLIS = 2000;
+const OVERDUE_MILLIS = 4000;
 const TRANSIENT = ["UNAVAILABLE", "BUSY", "OFFLINE"];
 
 export class ApiError extends Error {
@@ -116,7 +117,8 @@ export async function stream(name, params, init, receive) {
 }
 
 /**
- * Holds the latest message of a read or a stream. It repeats the request after a transient failure.
+ * Holds the latest message of a read or a stream. It repeats the request after a transient failure. With
+ * `refreshMillis` it also repeats one that has ended, and is `overdue` while the next message is late.
  * @param {string | null} name null to send nothing
  * @param {Params} params
  * @param {{refreshMillis?: number, generation?: number, receive?: (message: any) => void}} [options] a new
@@ -125,20 +127,27 @@ export async function stream(name, params, init, receive) {
  */
 export function useResource(name, params, { refreshMillis, generation, receive } = {}) {
   const target = `${name}?${encode(params)}`;
-  const [state, setState] = useState(/** @type {{target?: string, data?: unknown, error?: ApiError}} */ ({}));
+  const [state, setState] = useState(/** @type {{target?: string, data?: unknown, error?: ApiError, overdue?: boolean}} */ ({}));
   const [attempt, setAttempt] = useState(0);
   const reload = () => setAttempt((count) => count + 1);
   useEffect(() => {
     if (name === null) return undefined;
     const controller = new AbortController();
     let timer = 0;
+    const expectMessage = () => {
+      clearTimeout(timer);
+      if (refreshMillis) timer = setTimeout(() => setState((previous) => ({ ...previous, overdue: true })), OVERDUE_MILLIS);
+    };
     /** @param {number | undefined} millis */
     const repeatAfter = (millis) => {
+      clearTimeout(timer);
       if (millis && !controller.signal.aborted) {
         timer = setTimeout(() => (document.hidden ? repeatAfter(millis) : reload()), millis);
       }
     };
+    expectMessage();
     exchange(target, { signal: controller.signal }, (data) => {
+      expectMessage();
       receive?.(data);
       setState({ target, data });
     }).then(
@@ -155,5 +164,5 @@ export function useResource(name, params, { refreshMillis, generation, receive }
       clearTimeout(timer);
     };
   }, [target, attempt, generation]);
-  return state.target === target ? { data: state.data, error: state.error, reload } : { reload };
+  return state.target === target ? { data: state.data, error: state.error, overdue: state.overdue, reload } : { reload };
 }

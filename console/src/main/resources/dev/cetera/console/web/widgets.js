@@ -45,6 +45,8 @@ const FAILURES = {
   BUSY: ["leases", "The console is busy"],
 };
 
+export const OVERDUE = "The console or the cluster is slow to respond.";
+
 /** @param {IconName} name */
 export function icon(name) {
   return svg({ class: `icon icon-${name}`, viewBox: "0 0 24 24", "aria-hidden": true }, path({ d: ICONS[name] }));
@@ -102,7 +104,7 @@ export function failure(error, permissionHint) {
 }
 
 /**
- * Shows a resource, or that it is loading or has failed.
+ * Shows a resource, or that it is loading, overdue or has failed.
  * @template T
  * @param {import("./api.js").Resource<T>} resource
  * @param {(data: T) => Children} show
@@ -110,7 +112,8 @@ export function failure(error, permissionHint) {
  */
 export function loaded(resource, show, permissionHint) {
   if (resource.error) return failure(resource.error, permissionHint);
-  return resource.data === undefined ? loading() : show(resource.data);
+  if (resource.data === undefined) return loading();
+  return [resource.overdue && banner("warn", `This view may be out of date. ${OVERDUE}`), show(resource.data)];
 }
 
 /**

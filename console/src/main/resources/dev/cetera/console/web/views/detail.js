@@ -5,7 +5,7 @@ import { useResource } from "../api.js";
 import { a, code, dd, div, dl, dt, header, li, span, ul } from "../dom.js";
 import { bytes, folderOf, number } from "../format.js";
 import { link, linkWith } from "../route.js";
-import { action, badge, banner, loaded, notice, segments, useDialog } from "../widgets.js";
+import { action, badge, banner, loaded, notice, OVERDUE, segments, useDialog } from "../widgets.js";
 import { codeBlock, diffBlock } from "./code.js";
 import { DeleteKey, EditKey } from "./editing.js";
 import { MissingKey, useRestore } from "./restore.js";
@@ -165,7 +165,7 @@ export function KeyDetail({ name, query, allowWrites, generation, onDone }) {
       writable && data?.rendering && action("Edit", () => showDialog(EditKey, { name, reveal, onDone }), "small"),
       writable && data && action("Delete", () => showDialog(DeleteKey, { name, seen: data, reveal, onDone }), "small destructive"),
     ),
-    head.error && !error && banner("warn", `This value may be out of date.\n${head.error.message}`),
+    (head.error || head.overdue) && !error && banner("warn", `This value may be out of date.\n${head.error?.message ?? OVERDUE}`),
     restoreFailure,
     revision && data && latest !== undefined && latest !== displayed &&
       div(

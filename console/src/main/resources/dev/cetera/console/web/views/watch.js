@@ -5,14 +5,15 @@ import { useResource } from "../api.js";
 import { a, button, code, div, li, p, span, td, tr, ul } from "../dom.js";
 import { bytes, clock, count, number } from "../format.js";
 import { link } from "../route.js";
-import { badge, card, dataTable, icon, loaded, meter, notice, pageHeader, QueryField } from "../widgets.js";
+import { badge, banner, card, dataTable, icon, loaded, meter, notice, pageHeader, QueryField } from "../widgets.js";
 import { ReadFailure } from "./scope.js";
 
 /** @typedef {{number: number, type: "CREATE" | "UPDATE" | "DELETE", key: string, revision: number, size: number, preview: string | null}} Change */
-/** @typedef {{changes: Change[], total: number, busiest: {prefix: string, changes: number}[], connected: boolean}} Update */
+/** @typedef {{changes: Change[], total: number, busiest: {prefix: string, changes: number}[], connected: boolean, hasQuorum: boolean}} Update */
 /** @typedef {Change & {millis: number}} Row */
 
 const MAX_ROWS = 200;
+const REOPEN_MILLIS = 500;
 const TYPES = { CREATE: ["good", "Create"], UPDATE: ["accent", "Update"], DELETE: ["bad", "Delete"] };
 
 /** @param {Row} row */
@@ -53,13 +54,15 @@ function Stream({ query }) {
     setRows((earlier) => [...arrived, ...earlier].slice(0, MAX_ROWS));
   };
   /** @type {import("../api.js").Resource<Update>} */
-  const feed = useResource("watch", { prefix: query.get("prefix") }, { receive });
+  const feed = useResource("watch", { prefix: query.get("prefix") }, { receive, refreshMillis: REOPEN_MILLIS });
   const shown = paused?.rows ?? rows;
   const toggle = () => setPaused(paused ? null : { rows, total: feed.data?.total ?? 0 });
 
   /** @param {Update} update */
-  const state = ({ total, connected }) => {
+  const state = ({ total, connected, hasQuorum }) => {
+    if (feed.overdue) return badge("bad", "No response");
     if (!connected) return badge("bad", "Disconnected; reconnecting");
+    if (!hasQuorum) return badge("bad", "No quorum");
     return paused ? badge("warn", `Paused; ${count(Math.max(0, total - paused.total), "new change")}`) : badge("good", span("dot good"), "Live");
   };
 
@@ -86,6 +89,7 @@ function Stream({ query }) {
       button({ class: "button", onClick: toggle, "aria-keyshortcuts": "p" }, paused ? "Resume" : "Pause"),
     ),
     feed.data?.connected === false && h(ReadFailure, null),
+    feed.data?.connected && !feed.data.hasQuorum && banner("warn", "The cluster has no quorum, or is too slow. The watch continues when it recovers."),
     loaded(feed, show, "Enter a prefix that this user may read."),
   ];
 }
