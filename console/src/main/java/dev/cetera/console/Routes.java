@@ -193,7 +193,7 @@ final class Routes {
     }
 
     private void addClusterRoutes(Client client, MetricsClient metrics, ConsoleOptions options) {
-        // An unreachable member delays each sample by this timeout.
+        // A member that is silent, but does not refuse connections, delays each sample by this timeout.
         var probeTimeout = options.timeout().dividedBy(2);
         var members = new Members(client, probeTimeout);
         var overview =

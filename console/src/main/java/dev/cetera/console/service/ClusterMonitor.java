@@ -22,6 +22,7 @@ public final class ClusterMonitor {
     private final MetricsClient metrics;
     private final Duration timeout;
     private final ChartHistory history = new ChartHistory();
+    private long previouslyReachable;
 
     /// A member's role in raft.
     public enum Role {
@@ -100,7 +101,12 @@ public final class ClusterMonitor {
                 .mapToLong(Maintenance.StatusResponse::raftIndex)
                 .max()
                 .orElse(0);
-        var activeAlarms = resultOrNull(alarms);
+        long reachable = locatedMembers.stream()
+                .filter(locatedMember -> locatedMember.probe().status() != null)
+                .count();
+        // The loss of a member can block the alarms until their timeout, and is reported without waiting for them.
+        var activeAlarms = reachable < previouslyReachable && !alarms.isDone() ? null : resultOrNull(alarms);
+        previouslyReachable = reachable;
         history.add(startMillis, System.currentTimeMillis(), samples, roundTrips);
         return new Overview(
                 locatedMembers.stream()

@@ -2,9 +2,12 @@ package dev.cetera.console.service;
 
 import dev.cetera.client.Client;
 import dev.cetera.client.Cluster;
+import dev.cetera.client.ConnectionException;
+import dev.cetera.client.DeadlineException;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.Maintenance;
 import dev.cetera.client.Maintenance.StatusResponse;
+import dev.cetera.client.call.ConnectFailures;
 import dev.cetera.console.service.ConsoleException.Problem;
 import dev.cetera.console.service.ConsoleException.Reason;
 import java.time.Duration;
@@ -25,6 +28,10 @@ import org.jspecify.annotations.Nullable;
 public final class Members {
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration DEFRAGMENT_TIMEOUT = Duration.ofMinutes(10);
+
+    /// The deadline of the first status request. A request waits for a connection until its deadline, even if the
+    /// member refuses connections.
+    private static final Duration FIRST_TIMEOUT = Duration.ofMillis(250);
 
     private final Client client;
     private final Duration timeout;
@@ -83,20 +90,31 @@ public final class Members {
         if (endpoint.isEmpty()) {
             return CompletableFuture.completedFuture(failedProbe(endpoint, "the member has not started"));
         }
-        long start = System.nanoTime();
         try {
-            return client.maintenance()
-                    .within(timeout)
-                    .async()
-                    .status(endpoint)
-                    .handle((status, failure) -> new Probe(
-                            endpoint,
-                            status,
-                            failure == null ? null : problem(failure),
-                            (System.nanoTime() - start) / 1e9));
+            return requestStatus(endpoint, FIRST_TIMEOUT)
+                    .exceptionallyCompose(failure -> isSlow(unwrap(failure))
+                            ? requestStatus(endpoint, timeout)
+                            : CompletableFuture.failedFuture(failure))
+                    .exceptionally(failure -> new Probe(endpoint, null, problem(failure), 0));
         } catch (IllegalArgumentException | EtcdException e) {
             return CompletableFuture.completedFuture(failedProbe(endpoint, String.valueOf(e.getMessage())));
         }
+    }
+
+    private CompletableFuture<Probe> requestStatus(String endpoint, Duration deadline) {
+        long start = System.nanoTime();
+        return client.maintenance()
+                .within(deadline)
+                .async()
+                .status(endpoint)
+                .thenApply(status -> new Probe(endpoint, status, null, (System.nanoTime() - start) / 1e9));
+    }
+
+    /// Returns whether a request timed out on an open connection, or on one whose attempt has not failed.
+    private static boolean isSlow(Throwable failure) {
+        return failure instanceof DeadlineException
+                && (!(failure.getCause() instanceof ConnectionException unconnected)
+                        || unconnected.text().endsWith(ConnectFailures.NO_RESPONSE));
     }
 
     private static Probe failedProbe(String endpoint, String message) {
@@ -104,8 +122,12 @@ public final class Members {
     }
 
     static Problem problem(Throwable failure) {
+        return ConsoleException.problem(unwrap(failure));
+    }
+
+    private static Throwable unwrap(Throwable failure) {
         var cause = failure.getCause();
-        return ConsoleException.problem(failure instanceof CompletionException && cause != null ? cause : failure);
+        return failure instanceof CompletionException && cause != null ? cause : failure;
     }
 
     static boolean isLeader(ProbedMember probed) {

@@ -10,7 +10,7 @@ import { badge, card, dataTable, meter } from "../widgets.js";
 
 const ROLES = { LEADER: "Leader", FOLLOWER: "Follower", LEARNER: "Learner" };
 /** @type {Record<string, string>} */
-const HEALTH_TONES = { STARTING: "warn", LAGGING: "warn", UNREACHABLE: "bad", DIVERGED: "bad" };
+const HEALTH_TONES = { STARTING: "warn", LAGGING: "warn", DIVERGED: "bad" };
 
 /** @param {string} text */
 const capitalized = (text) => text[0].toUpperCase() + text.slice(1);
@@ -29,6 +29,8 @@ export function healthOf({ id, status, problem }, assessment) {
   const { health = "HEALTHY", faults = [] } = assessment?.members.find((member) => member.id === id) ?? {};
   if (!status) return { tone: "bad", label: isDenied(problem) ? "No permission" : "Unreachable", faults };
   if (!status.hasLeader) return { tone: "bad", label: "No leader", faults };
+  // The member responds to the console, which alone decides what counts as reachable.
+  if (health === "UNREACHABLE") return { tone: "bad", label: "No peer contact", faults };
   if (health === "HEALTHY" && faults.length) return { tone: "warn", label: "Impaired", faults };
   return { tone: HEALTH_TONES[health] ?? "", label: capitalized(health.toLowerCase()), faults };
 }
