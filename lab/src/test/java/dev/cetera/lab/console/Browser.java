@@ -36,6 +36,12 @@ final class Browser implements AutoCloseable {
     private final ChromeDriverService service;
     private final RemoteWebDriver driver;
 
+    /// What activates a button.
+    enum Device {
+        POINTER,
+        KEYBOARD
+    }
+
     Browser(Path directory) throws IOException {
         this.directory = directory;
         var options = new ChromeOptions().setBinary(findOnPath("chromium"));
@@ -95,6 +101,10 @@ final class Browser implements AutoCloseable {
         driver.navigate().refresh();
     }
 
+    void back() {
+        driver.navigate().back();
+    }
+
     /// Clicks the button or link with this text: that of the open dialog, if there is one.
     void click(String text) {
         clickAt("(//dialog | //body[not(.//dialog)])//*[self::button or self::a][not(@disabled)][normalize-space()='"
@@ -112,6 +122,28 @@ final class Browser implements AutoCloseable {
             driver.findElement(By.xpath(xpath)).click();
             return true;
         });
+    }
+
+    /// Clicks one button, and another as soon as that appears, unless it is disabled. Both clicks have the same
+    /// time and position, however slow the machine is.
+    void clickTwice(Device device, String firstXpath, String secondXpath) {
+        await(
+                firstXpath + " is enabled",
+                () -> driver.findElement(By.xpath(firstXpath)).isEnabled());
+        driver.executeScript("""
+                const [detail, ...xpaths] = arguments;
+                const find = i => document.evaluate(xpaths[i], document).iterateNext();
+                const clicks = xpaths.map(() => new MouseEvent("click", {bubbles: true, cancelable: true, detail}));
+                return new Promise(resolve => {
+                  new MutationObserver((_, observer) => {
+                    if (!find(1)) return;
+                    observer.disconnect();
+                    if (!find(1).disabled) find(1).dispatchEvent(clicks[1]);
+                    resolve();
+                  }).observe(document, {subtree: true, childList: true, characterData: true});
+                  find(0).dispatchEvent(clicks[0]);
+                });
+                """, device == Device.POINTER ? 1 : 0, firstXpath, secondXpath);
     }
 
     /// Replaces the content of a field.

@@ -384,7 +384,7 @@ class ConsoleInteropTest {
         browser.awaitFits("td .button", 40);
         browser.navigateTo("keys?tab=history&key=" + CONFIG);
         browser.awaitFits("main, .versions, .diff", 300);
-        browser.clickAt("//li[contains(., 'version 1')]/button[.='Restore']");
+        browser.clickAt("//li[contains(., 'version 1')]/button[.='Restore'][not(@disabled)]");
         browser.awaitText(".versions", "version 4");
         assertThat(valueOf(client, CONFIG).string()).isEqualTo("{\"replicas\":1}");
         browser.resize(1400, 1200);

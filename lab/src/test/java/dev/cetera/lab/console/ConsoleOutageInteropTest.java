@@ -6,6 +6,8 @@ import dev.cetera.client.Client;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.proxy.Conditions;
+import dev.cetera.lab.proxy.Network;
 import dev.cetera.testkit.TestScope;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -73,6 +75,48 @@ class ConsoleOutageInteropTest {
         cluster.eventually(
                 "a put succeeds", () -> client.kv().put(KEY, "third").header().revision() > revision);
         returnToCurrentData(server);
+        assertThat(browser.errors()).isEmpty();
+        browser.open("about:blank");
+    }
+
+    /// The console's timeout is longer than any wait of this test, so no step may depend on its expiry.
+    @ParameterizedTest
+    @ValueSource(strings = {"cetera", "etcd-3.7"})
+    void aDeadLeaderAndALostQuorumAreShownAtOnceButASlowMemberIsReachable(String server) throws Exception {
+        var network = scope.closing(new Network());
+        var cluster = scope.closing(Cluster.withProxies(network, scope.directory(), 3, List.of()));
+        var program = server.equals("cetera") ? Program.underTest() : Program.named(server);
+        cluster.start(List.of(program, program, program));
+        var leader = cluster.leader();
+        var slow = cluster.membersExcept(leader).getFirst();
+        var fast = cluster.membersExcept(leader).getLast();
+        // The leader advertises another URL, and the slow member is found by the one that it advertises.
+        var endpoints = "--endpoints=" + leader.endpoint() + "," + fast.endpoint();
+        browser.open(ConsoleProcess.start(scope, cluster, "console", List.of(endpoints, "--command-timeout=5m")));
+        browser.awaitText(".figures", "3 of 3", "Leader " + leader.name());
+
+        network.setBetween(
+                Cluster.CLIENTS,
+                slow.name(),
+                Conditions.HEALTHY.withDelay(Duration.ofMillis(300).toNanos(), 0));
+        leader.kill();
+        browser.awaitText(".figures", "2 of 3");
+        assertThat(browser.text(".figures")).doesNotContain(leader.name());
+        assertThat(browser.text(MEMBERS + " tr:has(.problem)"))
+                .contains(leader.name(), "Unreachable")
+                .doesNotContain("Leader");
+
+        browser.click("Watch");
+        browser.awaitText(".page-header", "Live");
+        slow.kill();
+        browser.awaitText("main", "No quorum", "The watch continues when it recovers");
+        assertThat(browser.text("main")).doesNotContain("Live");
+        slow.start(program);
+        browser.awaitText(".page-header", "Live");
+        var client = scope.closing(Client.connect(fast.endpoint()));
+        cluster.eventually(
+                "a put succeeds", () -> client.kv().put(KEY, "again").header().revision() > 0);
+        browser.awaitText("table", KEY, "again");
         assertThat(browser.errors()).isEmpty();
         browser.open("about:blank");
     }
