@@ -37,6 +37,7 @@ public final class LimitsFile {
             Stream.of(Limit.Kind.values()).map(kind -> kind.field).toList();
     private static final Pattern COUNT = Pattern.compile("[0-9]{1,18}");
     private static final Pattern SIZE = Pattern.compile("([0-9]{1,18}(?:\\.[0-9]{1,9})?) ?(?:([kKMGT])(i?))?B?");
+    private static final Pattern PASTED = Pattern.compile("^[\u2018-\u201f]|[\u00a0\u202f\u200b\u2060\ufeff]");
 
     private final Iterator<Event> events;
     private final List<Limit> limits = new ArrayList<>();
@@ -151,8 +152,8 @@ public final class LimitsFile {
             throw new InvalidException(entry, "the entry needs one of " + String.join(", ", LIMIT_FIELDS));
         }
         var scope = new Limit.Scope(
-                ByteString.copyFromUtf8(text(fields.get("prefix"))),
-                text(fields.get("user")),
+                ByteString.copyFromUtf8(name(fields.get("prefix"))),
+                name(fields.get("user")),
                 parseAddress(fields.get("address")));
         for (var kind : Limit.Kind.values()) {
             var value = fields.get(kind.field);
@@ -179,8 +180,18 @@ public final class LimitsFile {
         limits.add(limit);
     }
 
-    private static String text(@Nullable ScalarEvent value) {
-        return value == null ? "" : value.getValue();
+    /// Refuses what a web page or a word processor adds to a name, with which the entry would match nothing.
+    private static String name(@Nullable ScalarEvent value) throws InvalidException {
+        if (value == null) {
+            return "";
+        }
+        if (!value.isDQuoted() && PASTED.matcher(value.getValue()).find()) {
+            throw new InvalidException(
+                    value,
+                    "the name has a typographic quote, a no-break space or an invisible character; remove it, or"
+                            + " put the name in straight double quotes to keep it");
+        }
+        return value.getValue();
     }
 
     private static String parseAddress(@Nullable ScalarEvent value) throws InvalidException {
@@ -200,7 +211,8 @@ public final class LimitsFile {
         if (COUNT.matcher(text).matches()) {
             return Long.parseLong(text);
         }
-        if (kind.countsBytes() && size.matches()) {
+        // A fraction needs a unit, because 1.000 may mean a thousand.
+        if (kind.countsBytes() && size.matches() && (size.group(2) != null || !text.contains("."))) {
             var unit = size.group(2) == null
                     ? BigDecimal.ONE
                     : BigDecimal.valueOf(size.group(3).isEmpty() ? 1000 : 1024)

@@ -43,6 +43,9 @@ class LimitsFileTest {
                         "read-bytes-per-second 1.5 MB for user \"batch\"",
                         "writes-per-second 0 for address ::1");
         assertThat(parse("{\"limits\": []}")).isEmpty();
+        assertThat(parse("limits: [{user: \"a\u00a0b\", writes-per-second: 1}]"))
+                .map(limit -> limit.scope().user())
+                .containsExactly("a\u00a0b");
     }
 
     @ParameterizedTest
@@ -63,6 +66,9 @@ class LimitsFileTest {
             limits:;- prefix: a;  max-keys: -1                    | line 3: max-keys is "-1", expected a whole number
             limits:;- prefix: a;  max-keys: 1K                    | line 3: max-keys is "1K", expected a whole number
             limits:;- prefix: a;  max-bytes: 2 litres             | line 3: max-bytes is "2 litres", expected a size
+            limits:;- prefix: a;  max-bytes: 1.000                | line 3: max-bytes is "1.000", expected a size
+            limits:;- prefix: \u201c/a/\u201d;  max-keys: 1       | line 2: the name has a typographic quote
+            limits:;- user: a\u00a0;  writes-per-second: 1        | line 2: the name has a typographic quote
             limits:;- user: a;  max-bytes: 1                      | line 3: max-bytes applies only to a prefix
             limits:;- address: 10.1;  writes-per-second: 1        | line 2: address is "10.1", expected an IP
             limits:;- address: localhost;  writes-per-second: 1   | line 2: address is "localhost", expected an IP
