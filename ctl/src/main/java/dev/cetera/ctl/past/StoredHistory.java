@@ -6,6 +6,7 @@ import dev.cetera.ctl.backup.Chain;
 import dev.cetera.ctl.backup.Replay;
 import dev.cetera.ctl.backup.RestorePoint;
 import dev.cetera.ctl.print.RangeEnds;
+import dev.cetera.ctl.snapshot.BackendCheck;
 import dev.cetera.ctl.snapshot.KeyHistory;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
@@ -59,6 +60,7 @@ public final class StoredHistory implements Closeable {
     /// @throws BackupException if the file lacks the revision, or is in use
     /// @throws CorruptionException if it is damaged
     public static StoredHistory ofFile(Disk disk, Path path, long revision, Meter meter) throws IOException {
+        BackendCheck.require(disk, path, path.toString());
         BackendFile.requireUnused(disk, path);
         var file = BackendFile.open(disk, path);
         try {

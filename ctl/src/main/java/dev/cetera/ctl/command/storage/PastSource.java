@@ -15,6 +15,7 @@ import dev.cetera.ctl.print.ProgressBar;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.ctl.snapshot.BackendCheck.NoBackendException;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
 import java.io.IOException;
@@ -122,7 +123,7 @@ public final class PastSource {
     private static <T> T guard(TimeLimit timeLimit, TimeLimit.Step<T> step) throws CommandException, IOException {
         try {
             return timeLimit.run(step);
-        } catch (BackupException | CorruptionException | WrongIdentityException e) {
+        } catch (BackupException | CorruptionException | NoBackendException | WrongIdentityException e) {
             throw new CommandException(ExitCode.INVALID_INPUT, e.getMessage());
         }
     }
