@@ -5,26 +5,25 @@ import { useLayoutEffect, useState } from "preact/hooks";
 const REPEAT_MILLIS = 500;
 const REPEAT_PIXELS = 4;
 
-/** Ignores a held Enter key, and the second click of a double click if another control has moved under the pointer. */
+/** Ignores a held Enter key, and the second click of a double click if the label under the pointer has changed. */
 export function ignoreRepeats() {
-  /** @type {{event: MouseEvent, control: Element | null, text: string | undefined} | undefined} */
+  /** @type {{event: MouseEvent, text: string | undefined} | undefined} */
   let first;
   /** @param {MouseEvent} event */
   const onClick = (event) => {
     // A click from the keyboard has no position.
     if (!event.detail || !(event.target instanceof Element)) return;
-    const control = event.target.closest("a, button");
-    const text = control?.textContent;
+    const text = event.target.closest("a, button")?.textContent;
     const misdirected =
       first &&
       event.timeStamp - first.event.timeStamp < REPEAT_MILLIS &&
       Math.hypot(event.clientX - first.event.clientX, event.clientY - first.event.clientY) <= REPEAT_PIXELS &&
-      (control !== first.control || text !== first.text);
+      text !== first.text;
     if (misdirected) {
       event.preventDefault();
       event.stopPropagation();
     } else {
-      first = { event, control, text };
+      first = { event, text };
     }
   };
   /** @param {KeyboardEvent} event */
