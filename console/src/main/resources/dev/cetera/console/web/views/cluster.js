@@ -136,7 +136,7 @@ export function ClusterView({ settings: { allowWrites } }) {
   const show = (data) =>
     div(
       "stack",
-      h(ReadFailure, { key: health(data, assessment)[1] }),
+      h(ReadFailure, { key: health(data, assessment)[1], expected: health(data, assessment)[0] === "bad" }),
       data.alarms?.map((alarm) => alarmBanner(alarm, data.members)),
       figures(data, assessment),
       membersCard(data, assessment, memberActions),

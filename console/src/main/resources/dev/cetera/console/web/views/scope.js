@@ -7,6 +7,8 @@ import { banner, icon } from "../widgets.js";
 
 /** @typedef {{access: string, scope: "KEY" | "PREFIX" | "FROM" | "RANGE" | "ALL", key: string, end: string}} Grant */
 
+const REFRESH_MILLIS = 2000;
+
 /**
  * Describes the keys of a permission.
  * @param {Grant} grant
@@ -40,8 +42,11 @@ export function ReadableRanges({ view, stale }) {
   );
 }
 
-/** Reports why keys cannot be read, in a view that works without reading any. */
-export function ReadFailure() {
-  const { error } = useResource("scope", {});
+/**
+ * Reports why keys cannot be read, in a view that works without reading any.
+ * @param {{expected: boolean}} props an `expected` failure is polled for, because the server caches a success
+ */
+export function ReadFailure({ expected }) {
+  const { error } = useResource("scope", {}, { refreshMillis: expected ? REFRESH_MILLIS : undefined });
   return error ? banner("warn", error.message) : null;
 }

@@ -88,7 +88,7 @@ function Stream({ query }) {
       feed.data && state(feed.data),
       button({ class: "button", onClick: toggle, "aria-keyshortcuts": "p" }, paused ? "Resume" : "Pause"),
     ),
-    feed.data?.connected === false && h(ReadFailure, null),
+    feed.data?.connected === false && h(ReadFailure, { expected: true }),
     feed.data?.connected && !feed.data.hasQuorum && banner("warn", "The cluster has no quorum, or is too slow. The watch continues when it recovers."),
     loaded(feed, show, "Enter a prefix that this user may read."),
   ];
