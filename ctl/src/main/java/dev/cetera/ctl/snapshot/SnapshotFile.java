@@ -1,5 +1,6 @@
 package dev.cetera.ctl.snapshot;
 
+import dev.cetera.crypto.NativeCrypto;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.OpenMode;
@@ -30,6 +31,9 @@ public final class SnapshotFile {
     private static final int HASH_BYTES = 32;
     private static final int SECTOR_BYTES = 512;
     private static final int CHUNK_BYTES = 1 << 20;
+
+    /// From this size on, loading the native SHA-256 takes less time than it saves in a program that runs without C2.
+    private static final long NATIVE_HASH_BYTES = 32 << 20;
 
     private SnapshotFile() {}
 
@@ -134,6 +138,10 @@ public final class SnapshotFile {
             long size = file.size();
             if (!hasHash(size)) {
                 throw new CorruptionException(path, -1, "truncated snapshot");
+            }
+            if (size >= NATIVE_HASH_BYTES) {
+                // A failure only makes the hash slower.
+                var _ = NativeCrypto.install(NativeCrypto.Scope.SIGNATURES_AND_DATA);
             }
             long length = size - HASH_BYTES;
             var digest = sha256();
