@@ -1,5 +1,7 @@
 package dev.cetera.ctl.past;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.cetera.bolt.Bolt;
 import dev.cetera.bolt.ReadTx;
 import dev.cetera.ctl.backup.BackupException;
@@ -21,7 +23,9 @@ import java.io.IOException;
 import java.nio.channels.NonWritableChannelException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.Objects;
+import java.util.Set;
 
 /// A snapshot or a copied backend, open for reading. It stays readable if its name is deleted or replaced. It holds no
 /// lock, so that it never keeps a member from starting; a commit during a scan fails the scan instead. Confined to one
@@ -126,6 +130,19 @@ final class BackendFile implements Closeable {
 
     long sizeBytes() {
         return sizeBytes;
+    }
+
+    /// Returns the IDs of the members that the file lists, in hexadecimal.
+    Set<String> memberIds() throws IOException {
+        var ids = new HashSet<String>();
+        try (var tx = view()) {
+            var members = tx.bucket(Bucket.MEMBERS.bytes());
+            var cursor = members == null ? null : members.cursor();
+            while (cursor != null && cursor.next()) {
+                ids.add(new String(cursor.key(), UTF_8));
+            }
+        }
+        return ids;
     }
 
     /// Passes the rows of the key bucket up to `maxRevision` to `rows`.

@@ -16,6 +16,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -98,6 +99,13 @@ public final class StoredHistory implements Closeable {
     /// Returns the size of the file's pages, free ones included.
     public long fileBytes() {
         return file.sizeBytes();
+    }
+
+    /// Returns whether the file can be of a cluster with these members and this revision. It holds no cluster ID, but
+    /// it shares a member with its own cluster, and is not ahead of it.
+    public boolean canBeOf(List<Long> memberIds, long clusterRevision) throws IOException {
+        return file.revision() <= clusterRevision
+                && memberIds.stream().map(Long::toHexString).anyMatch(file.memberIds()::contains);
     }
 
     public void forEachChange(ChangeVisitor changes) throws IOException {

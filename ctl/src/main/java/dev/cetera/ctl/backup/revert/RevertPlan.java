@@ -35,6 +35,8 @@ public final class RevertPlan implements Closeable {
     private final ScratchFile steps;
     private final Map<Step.Action, Long> counts = new EnumMap<>(Step.Action.class);
     private boolean hadKeys;
+    private boolean hasForeignLeases;
+    private long leasedDeletes;
 
     /// Creates an empty plan.
     ///
@@ -52,11 +54,18 @@ public final class RevertPlan implements Closeable {
         var _ = index.put(keyValue.getKey().toByteArray(), pastKeys.add(keyValue.toByteArray()) + 1);
     }
 
+    /// Treats all past leases as ended. An ID of another cluster may name an unrelated lease, whose end would
+    /// delete the key.
+    public void distrustLeases() {
+        hasForeignLeases = true;
+    }
+
     public void compare() throws IOException {
         cluster.scan(0, live -> {
             var key = live.getKey().toByteArray();
             long position = index.get(key);
             if (position == 0) {
+                leasedDeletes += live.getLease() == 0 ? 0 : 1;
                 add(
                         Step.Action.DELETE,
                         KeyValue.newBuilder().setKey(live.getKey()).build(),
@@ -80,6 +89,11 @@ public final class RevertPlan implements Closeable {
     /// Whether the prefix had no keys and has none.
     public boolean hasNoKeys() {
         return !hadKeys && counts.isEmpty();
+    }
+
+    /// Returns the number of keys to delete that have a lease.
+    public long leasedDeletes() {
+        return leasedDeletes;
     }
 
     public long count(Step.Action action) {
@@ -108,6 +122,9 @@ public final class RevertPlan implements Closeable {
     }
 
     private boolean leaseExists(long lease) throws IOException {
+        if (hasForeignLeases) {
+            return false;
+        }
         var key = ByteBuffer.allocate(Long.BYTES).putLong(lease).array();
         if (leases.get(key) == 0) {
             var _ = leases.put(key, cluster.hasLease(lease) ? LEASE_EXISTS : LEASE_ENDED);

@@ -94,17 +94,24 @@ public final class BackupCommands {
                                     chain, revision, time, PUT or DELETE, quoted key.
                                     """),
                     Command.of(
-                            "revert --prefix <prefix> (--to-revision <revision> | --to-time <time>) [options]",
+                            "revert --prefix <prefix> [--from <source>] [--to-revision <revision> | --to-time <time>] [options]",
                             "Returns a prefix of the live cluster to a past moment",
                             session -> BackupRevert.run(session),
-                            Flag.text("from", "", "the backup; the cluster's own history if omitted"),
+                            Flag.text(
+                                    "from",
+                                    "",
+                                    "a continuous backup, snapshot or copied backend; the cluster's own history if omitted"),
                             IDENTITY,
                             Flag.text("prefix", "", "revert the keys that start with this"),
-                            Flag.number("to-revision", 0, "the revision to return to"),
+                            Flag.number("to-revision", 0, "the revision to return to; a snapshot's newest if omitted"),
                             Flag.text("to-time", "", "return to what was received by this RFC 3339 time"),
                             Flag.number("chain", 0, "the chain to read, if several have the revision"),
                             Flag.bool(
                                     "allow-skipped", false, "succeed although keys whose lease has ended are skipped"),
+                            Flag.bool(
+                                    "allow-other-cluster",
+                                    false,
+                                    "accept a snapshot that seems to be another cluster's"),
                             Flag.bool("dry-run", false, "only show what would be created, changed and deleted"),
                             YES),
                     Command.of(

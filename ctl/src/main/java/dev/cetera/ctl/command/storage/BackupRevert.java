@@ -4,6 +4,11 @@ import static dev.cetera.ctl.command.storage.BackupVerify.pluralize;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.ClusterGrpc;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.Member;
+import dev.cetera.api.etcdserverpb.MemberListRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.ctl.backup.BackupException;
 import dev.cetera.ctl.backup.RestorePoint;
 import dev.cetera.ctl.backup.SegmentHeader;
@@ -18,6 +23,8 @@ import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.golang.GoStrconv;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Locale;
 
 /// The `backup revert` command: it plans, shows the plan, asks, and applies. Confined to the thread that runs it.
@@ -42,7 +49,11 @@ final class BackupRevert {
         var prefix = Session.bytes(flags.rawText("prefix"));
         session.require(session.args().isEmpty(), "backup revert takes no arguments; name the keys with --prefix");
         session.require(!prefix.isEmpty(), "backup revert requires a --prefix that is not empty");
-        var restoreTarget = RestoreTarget.of(session);
+        // A snapshot is a moment of its own, so only the other sources need one.
+        boolean mayBeSnapshot = flags.isSet("from") && !Files.isDirectory(Path.of(flags.text("from")));
+        var restoreTarget = mayBeSnapshot && !flags.isSet("to-revision")
+                ? RestoreTarget.orLatest(session, 0)
+                : RestoreTarget.of(session);
         session.require(
                 flags.isSet("from") || (restoreTarget.time() == null && restoreTarget.chain() == 0),
                 "--to-time and --chain require --from; a cluster's own history has only revisions");
@@ -71,6 +82,10 @@ final class BackupRevert {
             session.println("Reverting " + GoStrconv.quote(prefix) + " to revision " + revision + ": " + creates
                     + " to create, " + changes + " to change, " + deletes + " to delete, "
                     + plan.count(Step.Action.SKIP) + " skipped.");
+            if (plan.leasedDeletes() > 0) {
+                session.warn("Warning: this deletes " + pluralize(plan.leasedDeletes(), "key", "s")
+                        + " with a lease, such as the lock or registration of a running process");
+            }
             if (session.flags().isTrue("dry-run")) {
                 return;
             }
@@ -90,9 +105,36 @@ final class BackupRevert {
 
     private long readSource(RevertPlan plan) throws CommandException, IOException {
         var source = PastSource.open(session, 0);
-        source.point().ifPresent(this::describeBackup);
+        var point = source.point();
+        if (point.isPresent()) {
+            var _ = RestoreTarget.of(session);
+            describeBackup(point.get());
+        } else if (!isOfThisCluster(source)) {
+            acceptOtherCluster();
+            plan.distrustLeases();
+        }
         source.forEachKey(prefix, RangeEnds.prefixEnd(prefix), plan::addPast);
         return source.revision();
+    }
+
+    private boolean isOfThisCluster(PastSource snapshot) throws CommandException, IOException {
+        var members = session.callIdempotent(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
+        var ids = members.getMembersList().stream().map(Member::getID).toList();
+        var probe = RangeRequest.newBuilder().setKey(prefix).setCountOnly(true).build();
+        long revision = session.callIdempotent(KVGrpc.getRangeMethod(), probe)
+                .getHeader()
+                .getRevision();
+        return snapshot.read(history -> history.canBeOf(ids, revision));
+    }
+
+    private void acceptOtherCluster() throws CommandException {
+        var doubt = session.flags().text("from")
+                + " seems to be of another cluster: it lists none of the members, or has a later revision";
+        if (!session.flags().isTrue("allow-other-cluster") && !session.flags().isTrue("dry-run")) {
+            throw new CommandException(
+                    ExitCode.INVALID_INPUT, doubt + "; read the plan with --dry-run, then add --allow-other-cluster");
+        }
+        session.warn("Warning: " + doubt + "; its leases count as ended");
     }
 
     private void describeBackup(RestorePoint point) {
