@@ -28,10 +28,11 @@ class SmallHeapTest {
     private static final int HEAP_MIB = 24;
 
     @Test
-    void snapshotStatusCountsMoreKeysThanTheHeapHolds(@TempDir Path dir) throws Exception {
+    void snapshotStatusAndSpaceCountMoreKeysThanTheHeapHolds(@TempDir Path dir) throws Exception {
         var file = createBackend(dir, 250_000);
         var status = ceteractl("snapshot", "status", file.toString(), "--output-release=3.6", "-w=json");
         assertThat(status.out()).contains("\"totalKey\":249999,");
+        assertThat(ceteractl("space", "--from=" + file, "-w=json").out()).contains("\"liveKeys\":249999,");
     }
 
     @Test

@@ -96,7 +96,7 @@ public final class Values {
     }
 
     /// Returns whether Kubernetes would store a secret at `key`. Any root prefix matches, because it is configurable.
-    static boolean isSecret(Key key) {
+    public static boolean isSecret(Key key) {
         return ("/" + key.string()).contains("/secrets/");
     }
 
@@ -177,13 +177,7 @@ public final class Values {
         requireVisible(key, secrets);
         var first = read(key, from);
         var second = read(key, to);
-        var before = decode(first);
-        var after = decode(second);
-        var diff = diff(before, after, null);
-        if (diff.lines().isEmpty()) {
-            // Formatting can hide a difference, such as one in white space.
-            diff = diff(before, after, Format.TEXT);
-        }
+        var diff = LineDiff.ofValues(bytes(first), bytes(second));
         return new Comparison(modRevision(first), modRevision(second), diff.lines(), diff.truncated());
     }
 
@@ -191,15 +185,8 @@ public final class Values {
         return keyValue.map(KeyValue::modRevision).orElse(0L);
     }
 
-    private static LineDiff diff(DecodedValue before, DecodedValue after, @Nullable Format format) {
-        var current = after.render(format, MAX_CHARS);
-        var old = before.render(current.format(), MAX_CHARS);
-        var diff = LineDiff.of(old.text(), current.text());
-        return new LineDiff(diff.lines(), diff.truncated() || old.truncated() || current.truncated());
-    }
-
-    private static DecodedValue decode(Optional<KeyValue> keyValue) {
-        return new DecodedValue(keyValue.map(entry -> entry.value().bytes()).orElse(new byte[0]));
+    private static byte[] bytes(Optional<KeyValue> keyValue) {
+        return keyValue.map(entry -> entry.value().bytes()).orElse(new byte[0]);
     }
 
     private static void requireVisible(Key key, Secrets secrets) {

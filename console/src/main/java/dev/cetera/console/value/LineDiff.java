@@ -4,6 +4,7 @@ import com.github.difflib.DiffUtils;
 import com.github.difflib.algorithm.myers.MyersDiffWithLinearSpace;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// The changed lines between two texts, with some context. Immutable.
 ///
@@ -13,6 +14,7 @@ public record LineDiff(List<Line> lines, boolean truncated) {
     private static final int MAX_LINES = 3000;
 
     private static final int MAX_LINE_CHARS = 2000;
+    private static final int MAX_VALUE_CHARS = 8 << 20;
     private static final int CONTEXT = 3;
 
     /// The type of a diff line.
@@ -25,6 +27,22 @@ public record LineDiff(List<Line> lines, boolean truncated) {
 
     /// A line of either text, or a note on unchanged lines that were skipped.
     public record Line(Change change, String text) {}
+
+    /// Compares two values as they are displayed, with JSON indented and Kubernetes objects decoded.
+    public static LineDiff ofValues(byte[] before, byte[] after) {
+        var old = new DecodedValue(before);
+        var current = new DecodedValue(after);
+        var diff = of(old, current, null);
+        // Formatting can hide a difference, such as one in white space.
+        return diff.lines.isEmpty() ? of(old, current, DecodedValue.Format.TEXT) : diff;
+    }
+
+    private static LineDiff of(DecodedValue before, DecodedValue after, DecodedValue.@Nullable Format format) {
+        var current = after.render(format, MAX_VALUE_CHARS);
+        var old = before.render(current.format(), MAX_VALUE_CHARS);
+        var diff = of(old.text(), current.text());
+        return new LineDiff(diff.lines, diff.truncated || old.truncated() || current.truncated());
+    }
 
     /// Compares two texts.
     public static LineDiff of(String before, String after) {

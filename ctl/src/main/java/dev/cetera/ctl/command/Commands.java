@@ -21,6 +21,7 @@ import dev.cetera.ctl.command.service.ServiceCommands;
 import dev.cetera.ctl.command.storage.BackupCommands;
 import dev.cetera.ctl.command.storage.DefragCommand;
 import dev.cetera.ctl.command.storage.MigrateCommand;
+import dev.cetera.ctl.command.storage.PastCommands;
 import dev.cetera.ctl.command.storage.SnapshotCommands;
 import dev.cetera.ctl.command.storage.V2StoreCheckCommand;
 import dev.cetera.ctl.line.Command;
@@ -57,6 +58,8 @@ public final class Commands {
                     MemberCommands.MEMBER,
                     SnapshotCommands.SNAPSHOT,
                     BackupCommands.BACKUP,
+                    PastCommands.HISTORY,
+                    PastCommands.SPACE,
                     MirrorCommand.MAKE_MIRROR,
                     MigrateCommand.MIGRATE,
                     LockCommand.LOCK,

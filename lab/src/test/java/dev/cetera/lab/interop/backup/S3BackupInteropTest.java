@@ -157,6 +157,9 @@ class S3BackupInteropTest {
         assertThat(backup.runOk("list").lines()).hasSize(1);
         assertThat(backup.runOk("verify")).contains("chain 1: ok");
         assertEveryRevisionIsExact(fixture, lastRevision);
+        assertThat(fixture.ceteractl("space --from=" + BACKUP + " --identity=" + fixture.key.file())
+                        .out())
+                .startsWith("Revision " + lastRevision + ",");
         assertAllObjectsEncrypted(fixture.store());
         long targetRevision = 2 + random.nextLong(lastRevision - 1);
         var restored = scope.closing(Member.create(fixture.dir, "restored"));
@@ -286,6 +289,9 @@ class S3BackupInteropTest {
                 .startsWith("Snapshot saved at " + url);
         var identity = " --identity=" + fixture.key.file();
         assertThat(fixture.ceteractl("snapshot status " + url + identity).out()).contains(", 10, ");
+        assertThat(fixture.ceteractl("space --from=" + url + identity).out()).contains("9.0 MB in 9 keys");
+        assertThat(fixture.ceteractl("space --from=" + url + "x").err())
+                .contains("holds no backup, and is no snapshot");
         var restore = "snapshot restore " + url + " --data-dir=" + fixture.dir.resolve("data");
         assertThat(fixture.ceteractl(restore + " --identity=" + otherKey.file()).err())
                 .isEqualTo("Error: wrong key: no identity in " + otherKey.file() + " decrypts one.db.age\n");
