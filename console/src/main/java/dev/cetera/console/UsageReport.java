@@ -6,6 +6,7 @@ import java.util.List;
 /// the escapes of a Go string.
 ///
 /// @param storedRevision the revision of `stored`, or 0 until the first scan has ended
+/// @param historyNote says that history takes more space than `stored`, and how to examine it; else empty
 /// @param members the members whose load is included
 /// @param missing each other member, with the reason
 public record UsageReport(
@@ -13,6 +14,7 @@ public record UsageReport(
         List<Load> clients,
         List<Stored> stored,
         long storedRevision,
+        String historyNote,
         List<String> members,
         List<String> missing) {
     /// The rates of a prefix or client, per second.

@@ -24,8 +24,8 @@ final class AlarmChecks {
     /// The details for a NOSPACE finding.
     ///
     /// @param compactRevision the compaction revision; zero or negative if there is none or it is unknown
-    /// @param largestPrefixes the summary from [PrefixSizes]; may be empty
-    record SpaceUsage(long revision, long compactRevision, String largestPrefixes) {}
+    /// @param summary that of [PrefixSizes]; may be empty
+    record SpaceUsage(long revision, long compactRevision, String summary) {}
 
     private AlarmChecks() {}
 
@@ -52,9 +52,25 @@ final class AlarmChecks {
         var space = new SpaceUsage(
                 source.revision(),
                 hash == null ? 0 : hash.compactRevision(),
-                isFull ? PrefixSizes.ofMember(client, source, findings) : "");
+                isFull ? summarize(client, source, findings) : "");
+        if (!isFull) {
+            StorageChecks.checkHistory(client, source, space.compactRevision(), findings);
+        }
         for (var alarm : alarms) {
             report(alarm, names.apply(alarm.getMemberID()), space, findings);
+        }
+    }
+
+    private static String summarize(ClusterClient client, MemberState member, Findings findings) {
+        try {
+            return PrefixSizes.ofMember(client, member, PrefixSizes.Purpose.ALARM)
+                    .summary();
+        } catch (RpcException e) {
+            findings.addNotChecked(
+                    Findings.CLUSTER,
+                    "the largest prefixes: " + e.getMessage(),
+                    ClusterClient.isDenied(e) ? Remedies.USE_ROOT : "");
+            return "";
         }
     }
 
@@ -112,8 +128,7 @@ final class AlarmChecks {
                         findings.target() == null ? Severity.UNSAFE : Severity.WARNING,
                         Check.ALARM_NOSPACE,
                         member,
-                        "the NOSPACE alarm is active, so the cluster refuses writes"
-                                + (space.largestPrefixes().isEmpty() ? "" : "; " + space.largestPrefixes()),
+                        "the NOSPACE alarm is active, so the cluster refuses writes" + space.summary(),
                         StorageChecks.reclaimRemedy(space.revision(), space.compactRevision())
                                 + "\nceteractl alarm disarm");
             case NONE, UNRECOGNIZED -> {}

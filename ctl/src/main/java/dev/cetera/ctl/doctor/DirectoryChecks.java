@@ -67,6 +67,7 @@ final class DirectoryChecks {
                     Collections.max(
                             members,
                             Comparator.comparingLong(member -> member.log().commitIndex())),
+                    scratch,
                     findings);
             if (findings.target() == null) {
                 Recovery.report(members, findings);
@@ -164,11 +165,13 @@ final class DirectoryChecks {
         });
     }
 
-    private static void checkReplicatedState(StoppedMember member, Findings findings) throws IOException {
+    private static void checkReplicatedState(StoppedMember member, Path scratch, Findings findings) throws IOException {
         var backend = member.backend();
         boolean isFull = member.alarms().stream().anyMatch(alarm -> alarm.getAlarm() == AlarmType.NOSPACE);
         var space = new AlarmChecks.SpaceUsage(
-                backend.revision(), backend.compactRevision(), isFull ? PrefixSizes.ofBackend(backend.file()) : "");
+                backend.revision(),
+                backend.compactRevision(),
+                isFull ? PrefixSizes.ofBackend(backend.file(), scratch).summary() : "");
         for (var alarm : member.alarms()) {
             var name = alarm.getMemberID() == 0 ? Findings.CLUSTER : member.nameOf(alarm.getMemberID());
             AlarmChecks.report(alarm, name, space, findings);

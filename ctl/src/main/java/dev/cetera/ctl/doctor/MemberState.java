@@ -67,6 +67,13 @@ public record MemberState(
         return metrics.value("etcd_debugging_auth_revision").orElse(0);
     }
 
+    /// Returns the size of the backend without its free pages, or 0 if it is unknown.
+    long bytesInUse() {
+        return status != null && status.getDbSizeInUse() > 0
+                ? status.getDbSizeInUse()
+                : metrics.value("etcd_mvcc_db_total_size_in_use_in_bytes").orElse(0);
+    }
+
     /// Two states of one member. A difference between members counts only if both states show it, because members are
     /// not sampled at the same instant.
     record Sample(MemberState first, MemberState last) {}

@@ -4,36 +4,59 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.mvccpb.KeyValue;
+import dev.cetera.ctl.past.KeyPrefix;
+import dev.cetera.ctl.rpc.HistoryShare;
 import dev.cetera.ctl.rpc.RpcException;
+import dev.cetera.ctl.snapshot.ScratchTable;
 import dev.cetera.disk.Disk;
 import dev.cetera.golang.GoHumanize;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.schema.Bucket;
+import dev.cetera.schema.Revision;
 import dev.cetera.schema.Snapshot;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Sums the sizes of keys and values by prefix, to show what fills a backend. Confined to one thread.
 final class PrefixSizes {
     private static final int TOP_PREFIXES = 5;
     private static final int MAX_PREFIXES = 10_000;
-    private static final int MAX_PREFIX_BYTES = 64;
 
     /// At the default request limit a page holds at most 150 MB.
     private static final int MAX_PAGE_KEYS = 100;
 
-    private static final Duration SCAN_TIMEOUT = Duration.ofSeconds(10);
     private static final ByteString ZERO_KEY = ByteString.copyFrom(new byte[1]);
 
-    private final Map<ByteString, Long> bytesByPrefix = new HashMap<>();
+    /// What a scan of a live member is for, which decides how much load it may cause.
+    enum Purpose {
+        /// To explain a full backend.
+        ALARM(10),
+        /// Only to learn whether history dominates. The scan ends as soon as it cannot.
+        HISTORY(2);
 
-    /// Summarizes a member's live keys, scanning for a limited time. Returns an empty string if there are no keys
-    /// or they cannot be read.
-    static String ofMember(ClusterClient client, MemberState member, Findings findings) {
+        private final int seconds;
+
+        Purpose(int seconds) {
+            this.seconds = seconds;
+        }
+    }
+
+    private final Map<ByteString, Long> bytesByPrefix = new HashMap<>();
+    private String scope = "of live keys";
+    private long liveKeys;
+    private long liveBytes;
+
+    /// Empty unless the history dominates.
+    private String historyVerdict = "";
+
+    /// Sums a member's live keys, for a limited time.
+    ///
+    /// @throws RpcException if they cannot be read
+    static PrefixSizes ofMember(ClusterClient client, MemberState member, Purpose purpose) {
         var sizes = new PrefixSizes();
         var request = RangeRequest.newBuilder()
                 .setKey(ZERO_KEY)
@@ -41,72 +64,76 @@ final class PrefixSizes {
                 .setSerializable(true)
                 .setLimit(MAX_PAGE_KEYS);
         long startNanos = System.nanoTime();
-        long keys = 0;
-        try {
-            while (true) {
-                var page = client.call(member.endpoint(), KVGrpc.getRangeMethod(), request.build());
-                page.getKvsList()
-                        .forEach(kv -> sizes.add(
-                                kv.getKey(), kv.getKey().size() + kv.getValue().size()));
-                keys += page.getKvsCount();
-                if (!page.getMore() || page.getKvsCount() == 0) {
-                    return sizes.describe("of live keys");
-                }
-                if (System.nanoTime() - startNanos > SCAN_TIMEOUT.toNanos()) {
-                    return sizes.describe("among the first " + keys + " keys (--data-dir examines all)");
-                }
-                request.setKey(page.getKvsList().getLast().getKey().concat(ZERO_KEY));
+        while (true) {
+            var page = client.call(member.endpoint(), KVGrpc.getRangeMethod(), request.build());
+            for (var keyValue : page.getKvsList()) {
+                int size = keyValue.getKey().size() + keyValue.getValue().size();
+                sizes.add(keyValue.getKey(), size);
+                sizes.liveKeys++;
+                sizes.liveBytes += size;
             }
-        } catch (RpcException e) {
-            findings.addNotChecked(
-                    Findings.CLUSTER,
-                    "the largest prefixes: " + e.getMessage(),
-                    ClusterClient.isDenied(e) ? Remedies.USE_ROOT : "");
-            return "";
+            var share = new HistoryShare(sizes.liveKeys, sizes.liveBytes, member.bytesInUse());
+            if (!page.getMore() || page.getKvsCount() == 0) {
+                sizes.historyVerdict = share.dominates() ? share.describe() : "";
+                return sizes;
+            }
+            if (System.nanoTime() - startNanos > purpose.seconds * 1_000_000_000L
+                    || (purpose == Purpose.HISTORY && !share.dominates())) {
+                sizes.scope = "among the first " + sizes.liveKeys + " keys (--data-dir examines all)";
+                return sizes;
+            }
+            request.setKey(page.getKvsList().getLast().getKey().concat(ZERO_KEY));
         }
     }
 
-    /// Summarizes all revisions in a backend file.
-    static String ofBackend(Path path) throws IOException {
+    /// Sums all revisions in a backend file.
+    ///
+    /// @param scratch a directory for temporary files
+    static PrefixSizes ofBackend(Path path, Path scratch) throws IOException {
         var sizes = new PrefixSizes();
-        try (var file = Snapshot.of(Disk.real(), path)) {
+        sizes.scope = "with their history";
+        long allBytes = 0;
+        try (var file = Snapshot.of(Disk.real(), path);
+                var newestSizes = new ScratchTable(scratch)) {
             var cursor = file.cursor(Bucket.KEY);
             for (boolean more = cursor.first(); more; more = cursor.next()) {
                 var kv = KeyValue.parseFrom(cursor.value());
-                sizes.add(kv.getKey(), kv.getKey().size() + kv.getValue().size());
+                int size = kv.getKey().size() + kv.getValue().size();
+                sizes.add(kv.getKey(), size);
+                allBytes += size;
+                // The table takes no 0, so a key that is not live has -1.
+                long liveSize = Revision.isTombstone(cursor.key()) || size == 0 ? -1 : size;
+                long previousSize = newestSizes.put(kv.getKey().toByteArray(), liveSize);
+                sizes.liveBytes += Math.max(0, liveSize) - Math.max(0, previousSize);
             }
         }
-        return sizes.describe("with their history");
+        if (allBytes > 2 * sizes.liveBytes) {
+            sizes.historyVerdict = "history dominates: live keys are only " + GoHumanize.bytes(sizes.liveBytes) + " of "
+                    + GoHumanize.bytes(allBytes);
+        }
+        return sizes;
+    }
+
+    /// Returns a statement that history dominates, or an empty string if that is not known.
+    String historyVerdict() {
+        return historyVerdict;
+    }
+
+    /// Returns the verdict on the history and the largest prefixes, each after a semicolon.
+    String summary() {
+        return Stream.of(historyVerdict, describe(scope))
+                .filter(part -> !part.isEmpty())
+                .map(part -> "; " + part)
+                .collect(Collectors.joining());
     }
 
     /// Adds a key's size to its prefix. Beyond [#MAX_PREFIXES], new prefixes are counted under their first byte.
     void add(ByteString key, long size) {
-        var prefix = prefix(key);
+        var prefix = key.substring(0, KeyPrefix.DEFAULT.lengthIn(key.toByteArray()));
         boolean fits = bytesByPrefix.size() < MAX_PREFIXES || bytesByPrefix.containsKey(prefix);
         // Copy the prefix so that it does not retain the whole response.
         var prefixKey = ByteString.copyFrom((fits ? prefix : prefix.substring(0, 1)).toByteArray());
         bytesByPrefix.merge(prefixKey, size, Long::sum);
-    }
-
-    /// Returns the key up to its second separator, as `/registry/pods/`, or up to its only one. A key without a
-    /// separator is cut before its trailing digits.
-    private static ByteString prefix(ByteString key) {
-        int length = Math.min(key.size(), MAX_PREFIX_BYTES);
-        int end = 0;
-        int separators = 0;
-        for (int i = 1; i < length && separators < 2; i++) {
-            if (key.byteAt(i) == '/' || key.byteAt(i) == ':') {
-                end = i + 1;
-                separators++;
-            }
-        }
-        if (end == 0) {
-            end = length;
-            while (end > 1 && key.byteAt(end - 1) >= '0' && key.byteAt(end - 1) <= '9') {
-                end--;
-            }
-        }
-        return key.substring(0, end);
     }
 
     String describe(String scope) {

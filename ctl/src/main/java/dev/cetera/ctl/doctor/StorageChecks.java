@@ -1,5 +1,7 @@
 package dev.cetera.ctl.doctor;
 
+import dev.cetera.ctl.rpc.HistoryShare;
+import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.golang.GoHumanize;
 import dev.cetera.mvcc.KvHash;
 import org.jspecify.annotations.Nullable;
@@ -30,9 +32,7 @@ final class StorageChecks {
         long size = status != null
                 ? status.getDbSize()
                 : metrics.value("etcd_mvcc_db_total_size_in_bytes").orElse(0);
-        long inUse = status != null && status.getDbSizeInUse() > 0
-                ? status.getDbSizeInUse()
-                : metrics.value("etcd_mvcc_db_total_size_in_use_in_bytes").orElse(0);
+        long inUse = member.bytesInUse();
         long quota = status != null && status.getDbSizeQuota() != 0
                 ? status.getDbSizeQuota()
                 : metrics.value("etcd_server_quota_backend_bytes").orElse(0);
@@ -89,13 +89,14 @@ final class StorageChecks {
     /// repeating it is an error.
     static String reclaimRemedy(long revision, long compactRevision) {
         return "# If live keys fill the quota, raise --quota-backend-bytes, or delete some and run the doctor again.\n"
-                + (revision > 0 && revision == compactRevision ? "" : compactCommand(revision) + "\n")
+                + (revision > 0 && revision == compactRevision ? "" : compactCommands(revision) + "\n")
                 + "ceteractl defrag --cluster"
                 + LONG_TIMEOUT;
     }
 
-    private static String compactCommand(long revision) {
-        return "ceteractl compaction --physical " + (revision > 0 ? revision : "REVISION") + LONG_TIMEOUT;
+    private static String compactCommands(long revision) {
+        return "# " + HistoryShare.ADVICE + "\nceteractl compaction --physical "
+                + (revision > 0 ? revision : "REVISION") + LONG_TIMEOUT;
     }
 
     /// Reports an excessive history. A busy cluster has a long history even with regular compactions, so that is
@@ -112,7 +113,36 @@ final class StorageChecks {
                     member,
                     "keeps " + historyRevisions + " revisions"
                             + (compactRevision <= 0 ? " and has never been compacted" : " since its last compaction"),
-                    compactCommand(revision) + "  # and set --auto-compaction-retention");
+                    compactCommands(revision) + "  # and set --auto-compaction-retention");
+        }
+    }
+
+    /// Reports a large backend that is mostly history. It is skipped before a change of release, where it would only
+    /// add load.
+    ///
+    /// @param compactRevision zero or negative if there is none or it is unknown
+    static void checkHistory(ClusterClient client, MemberState member, long compactRevision, Findings findings) {
+        if (findings.target() != null
+                || member.bytesInUse() < HistoryShare.NOTABLE_BYTES
+                || member.revision() == compactRevision) {
+            return;
+        }
+        try {
+            var verdict = PrefixSizes.ofMember(client, member, PrefixSizes.Purpose.HISTORY)
+                    .historyVerdict();
+            if (!verdict.isEmpty()) {
+                findings.add(
+                        Severity.INFO,
+                        Check.HISTORY,
+                        Findings.CLUSTER,
+                        verdict,
+                        "# Before the next compaction, which erases the history:\n" + HistoryShare.COMMANDS);
+            }
+        } catch (RpcException e) {
+            findings.addNotChecked(
+                    Findings.CLUSTER,
+                    "the size of the history: " + e.getMessage(),
+                    ClusterClient.isDenied(e) ? Remedies.USE_ROOT : "");
         }
     }
 

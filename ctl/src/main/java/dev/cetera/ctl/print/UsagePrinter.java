@@ -53,6 +53,7 @@ public record UsagePrinter(Order order, int rows) {
                 .table(topStoredRows(report));
         return out.append("Stored at revision " + report.storedRevision() + "\n")
                 .append(stored.render(Table.Frame.ASCII))
+                .append(report.historyNote().isEmpty() ? "" : report.historyNote() + "\n")
                 .toString();
     }
 
@@ -103,6 +104,8 @@ public record UsagePrinter(Order order, int rows) {
                 .raw(report.storedRevision())
                 .name("stored")
                 .raw(array(topStoredRows(report), UsagePrinter::json))
+                .name("historyNote")
+                .text(report.historyNote())
                 .close()
                 .toString();
     }

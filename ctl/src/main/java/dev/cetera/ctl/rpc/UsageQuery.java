@@ -6,10 +6,13 @@ import dev.cetera.api.ceterapb.TopRequest;
 import dev.cetera.api.ceterapb.TopResponse;
 import dev.cetera.api.ceterapb.UsageGrpc;
 import dev.cetera.api.etcdserverpb.ClusterGrpc;
+import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.Member;
 import dev.cetera.api.etcdserverpb.MemberListRequest;
+import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.console.UsageReport;
+import dev.cetera.golang.GoHumanize;
 import dev.cetera.golang.GoStrconv;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,6 +31,9 @@ import java.util.stream.Stream;
 public final class UsageQuery {
     /// The longest wait for one member, so that one that is down does not stall a live view.
     private static final Duration MEMBER_TIMEOUT = Duration.ofSeconds(2);
+
+    /// A member reports at least this many stored prefixes if it has them, so a shorter list is complete.
+    private static final int REPORTED_PREFIXES = 100;
 
     private record Result(String url, TopResponse response) {}
 
@@ -115,8 +121,9 @@ public final class UsageQuery {
                 missing.add(name + " (" + missingReason(member) + ")");
             }
         }
+        var url = results.values().iterator().next().url;
         var sizes = rpc.callAt(
-                results.values().iterator().next().url,
+                url,
                 UsageGrpc.getTopMethod(),
                 TopRequest.newBuilder().setStored(true).build(),
                 timeout);
@@ -124,7 +131,32 @@ public final class UsageQuery {
                 .map(row -> new UsageReport.Stored(GoStrconv.escape(row.getPrefix()), row.getKeys(), row.getBytes()))
                 .sorted(Comparator.comparingLong(UsageReport.Stored::bytes).reversed())
                 .toList();
-        return new UsageReport(sum(prefixes), sum(clients), stored, sizes.getStoredRevision(), included, missing);
+        return new UsageReport(
+                sum(prefixes),
+                sum(clients),
+                stored,
+                sizes.getStoredRevision(),
+                sizes.getStoredRevision() == 0 ? "" : historyNote(url, stored),
+                included,
+                missing);
+    }
+
+    private String historyNote(String url, List<UsageReport.Stored> stored) {
+        var status = rpc.callAt(url, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), timeout);
+        var share = new HistoryShare(
+                stored.stream().mapToLong(UsageReport.Stored::keys).sum(),
+                stored.stream().mapToLong(UsageReport.Stored::bytes).sum(),
+                status.getDbSizeInUse());
+        boolean isFull = status.getErrorsList().stream().anyMatch(error -> error.contains("NOSPACE"));
+        if (!share.dominates() || (!isFull && share.bytesInUse() < HistoryShare.NOTABLE_BYTES)) {
+            return "";
+        }
+        var verdict = stored.size() < REPORTED_PREFIXES
+                ? "Stored sizes count only live keys, and " + share.describe()
+                : "History or smaller prefixes dominate: the " + stored.size() + " largest hold only "
+                        + GoHumanize.bytes(share.liveBytes()) + " of the " + GoHumanize.bytes(share.bytesInUse())
+                        + " in use";
+        return verdict + ".\n" + HistoryShare.ADVICE;
     }
 
     private String missingReason(Member member) {

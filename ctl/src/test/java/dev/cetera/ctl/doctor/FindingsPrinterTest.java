@@ -3,6 +3,7 @@ package dev.cetera.ctl.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cetera.ctl.backup.ModelCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class FindingsPrinterTest {
     @Test
@@ -48,6 +50,17 @@ final class FindingsPrinterTest {
 
         assertThat(sizes.describe("here"))
                 .isEqualTo("the largest prefixes here: \"/registry/pods/\" 3.0 kB, \"job\" 2.0 kB, \"a:b\\n:\" 1.0 kB");
+    }
+
+    @Test
+    void aBackendsSummarySaysWhenHistoryDominates(@TempDir Path dir) throws IOException {
+        var cluster =
+                new ModelCluster().txn("a=1", "b=" + "v".repeat(99)).txn("a=2").txn("-b");
+        var file = Files.write(dir.resolve("db"), cluster.backendBytes(3, 0));
+        assertThat(PrefixSizes.ofBackend(file, dir).summary()).startsWith("; the largest prefixes with their history");
+        Files.write(file, cluster.backendBytes(4, 0));
+        assertThat(PrefixSizes.ofBackend(file, dir).summary())
+                .startsWith("; history dominates: live keys are only 2 B of 105 B; the largest");
     }
 
     @Test

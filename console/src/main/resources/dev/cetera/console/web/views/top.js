@@ -8,7 +8,7 @@ import { banner, card, dataTable, loaded, notice, pageHeader, segments } from ".
 /** @typedef {"requests" | "readBytes" | "writtenBytes" | "watchEvents" | "seconds"} Measure */
 /** @typedef {{kind: string, name: string} & Record<Measure, number>} Load */
 /** @typedef {{prefix: string, keys: number, bytes: number}} Stored */
-/** @typedef {{prefixes: Load[], clients: Load[], stored: Stored[], storedRevision: number, members: string[], missing: string[]}} Usage */
+/** @typedef {{prefixes: Load[], clients: Load[], stored: Stored[], storedRevision: number, historyNote: string, members: string[], missing: string[]}} Usage */
 
 const REFRESH_MILLIS = 2000;
 const ROWS = 15;
@@ -65,6 +65,7 @@ function show(usage, order) {
     usage.missing.length > 0 && banner("warn", `Not included: ${usage.missing.join(", ")}`),
     loadCard("Prefix", usage.prefixes, order),
     loadCard("Client", usage.clients, order),
+    usage.historyNote !== "" && banner("warn", usage.historyNote),
     storedCard(usage),
   ];
 }

@@ -94,6 +94,11 @@ class LiveDoctorInteropTest {
         assertThat(noSpaceReport.faults()).contains("UNSAFE alarm-nospace m1");
         assertThat(noSpaceReport.messages("alarm-nospace").getFirst())
                 .endsWith("of live keys: \"big\" 100 kB, \"key\" 8 B");
+        assertThat(noSpaceReport.findingsOf("alarm-nospace").getFirst().remedy())
+                .containsSubsequence("ceteractl space --from", "ceteractl compaction");
+        if (!release.equals("3.2")) {
+            assertThat(noSpaceReport.messages("alarm-nospace").getFirst()).contains("history probably dominates");
+        }
         // Cetera's default rejects foreign origins.
         assertThat(noSpaceReport.findingsOf("open-to-web-pages")).hasSize(release.equals("cetera") ? 0 : 1);
         assertThat(ctl.doctor("--target 3.7").faults())
