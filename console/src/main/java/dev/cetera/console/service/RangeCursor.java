@@ -5,85 +5,42 @@ import dev.cetera.client.GetResponse;
 import dev.cetera.client.KV;
 import dev.cetera.client.Key;
 import dev.cetera.client.KeyRange;
-import java.util.Arrays;
 
-/// Reads the keys of a prefix that are in a [KeyScope], in order, one batch at a time.
-///
-/// etcd visits every index entry of a requested range, whatever the limit, so paging to the end of a large prefix takes
-/// quadratic time. The cursor therefore ends each range where the first `depth` bytes of its position end. It raises
-/// `depth` when a range holds many keys, and lowers it when one is exhausted. Confined to one thread.
+/// Reads the keys of a prefix that are in a [KeyScope], in order, one batch at a time. Confined to one thread.
 final class RangeCursor {
-    private static final int WIDE_RANGE_KEYS = 20_000;
-
     private final KV kv;
-    private final KeyScope scope;
-    private final Key prefix;
-    private Key position;
-    private int depth;
-    private int depthStep = 1;
-    private boolean done;
+    private final PrefixWindows windows;
 
     /// Starts at `from`, or at the start of the prefix if that is later.
     RangeCursor(KV kv, KeyScope scope, Key prefix, Key from) {
         this.kv = kv;
-        this.scope = scope;
-        this.prefix = prefix;
-        this.position = scope.require(prefix).getFirst().key();
-        this.depth = prefix.length();
-        if (from.compareTo(position) > 0) {
-            seek(from);
-        }
+        this.windows = new PrefixWindows(scope, prefix, from);
     }
 
     boolean isDone() {
-        return done;
+        return windows.isDone();
     }
 
     /// Returns the smallest key that has not been read or skipped.
     Key position() {
-        return position;
+        return windows.position();
     }
 
     /// Reads the next batch, which may be empty even if more keys follow.
     GetResponse next(GetOption option) {
-        var window = truncate(position, depth);
-        var range = scope.clip(KeyRange.between(position, window.prefixEnd())).getFirst();
-        var response = kv.get(range, option);
+        var response = kv.get(windows.range(), option);
         if (response.more()) {
-            var lastKey = response.kvs().getLast().key();
-            seek(lastKey.next());
-            depthStep = 1;
-            if (response.count() > WIDE_RANGE_KEYS) {
-                int commonPrefixLength =
-                        Arrays.mismatch(response.kvs().getFirst().key().bytes(), lastKey.bytes());
-                depth = Math.min(lastKey.length(), Math.max(depth + 1, commonPrefixLength - 1));
-            }
+            windows.readPart(
+                    response.kvs().getFirst().key(), response.kvs().getLast().key(), response.count());
         } else {
-            skipPast(range);
-            depthStep = response.kvs().isEmpty() ? Math.min(2 * depthStep, 1 << 20) : 1;
-            depth = Math.max(prefix.length(), Math.min(depth, position.length()) - depthStep);
+            windows.readAll(response.kvs().size());
         }
         return response;
     }
 
     /// Moves past all keys that start with `skippedPrefix`.
     void skip(Key skippedPrefix) {
-        skipPast(KeyRange.prefix(skippedPrefix));
-    }
-
-    private void skipPast(KeyRange range) {
-        if (range.isOpen()) {
-            done = true;
-        } else if (range.end().compareTo(position) > 0) {
-            seek(range.end());
-        }
-    }
-
-    /// Moves to the first key of the scope at or after `key`.
-    private void seek(Key key) {
-        var remainingRanges = scope.clip(KeyRange.from(key));
-        position = remainingRanges.isEmpty() ? key : remainingRanges.getFirst().key();
-        done = remainingRanges.isEmpty() || !position.startsWith(prefix);
+        windows.skipPast(KeyRange.prefix(skippedPrefix));
     }
 
     /// Returns at most the first `length` bytes of `key`.

@@ -9,6 +9,11 @@ public final class RangeEnds {
 
     private RangeEnds() {}
 
+    /// Returns the first key of the range that selects all keys with `prefix`.
+    public static ByteString prefixStart(ByteString prefix) {
+        return prefix.isEmpty() ? NO_END : prefix;
+    }
+
     /// Returns the range end that selects all keys with `prefix`.
     public static ByteString prefixEnd(ByteString prefix) {
         for (int i = prefix.size() - 1; i >= 0; i--) {

@@ -8,10 +8,13 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RangeResponse;
+import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.api.mvccpb.KeyValue;
+import dev.cetera.client.Key;
 import dev.cetera.client.call.RetryPolicy;
+import dev.cetera.console.service.PrefixWindows;
 import dev.cetera.ctl.print.RangeEnds;
 import dev.cetera.ctl.rpc.Rpc;
 import dev.cetera.ctl.rpc.RpcException;
@@ -22,9 +25,11 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
-/// The calls that a revert makes on one prefix of a cluster. Each throws [RpcException] on failure. Confined to one
-/// thread.
+/// The calls on one prefix of a cluster. Each throws [RpcException] on failure. Confined to one thread.
 public final class LivePrefix {
+    /// The size limit for a response. A parsed one takes several times its wire size in heap.
+    public static final int MAX_RESPONSE_BYTES = Math.clamp(Runtime.getRuntime().maxMemory() / 8, 4 << 20, 512 << 20);
+
     private static final int FIRST_PAGE_KEYS = 16;
     private static final int MAX_PAGE_KEYS = 2048;
     private static final int PAGE_BYTES = 4 << 20;
@@ -48,7 +53,6 @@ public final class LivePrefix {
     /// Creates an instance.
     ///
     /// @param rpc should limit the size of responses; a page that exceeds the limit is requested with fewer keys
-    /// @param prefix not empty
     /// @param notices receives a message when a call first waits for a rate limit
     public LivePrefix(Rpc rpc, Duration timeout, ByteString prefix, Consumer<String> notices) {
         this.notices = notices;
@@ -58,21 +62,43 @@ public final class LivePrefix {
     }
 
     public long clusterId() {
-        return range(RangeRequest.newBuilder().setKey(prefix).setCountOnly(true))
-                .getHeader()
-                .getClusterId();
+        return header().getClusterId();
+    }
+
+    /// Returns the cluster's current revision.
+    public long revision() {
+        return header().getRevision();
+    }
+
+    private ResponseHeader header() {
+        return range(RangeRequest.newBuilder()
+                        .setKey(RangeEnds.prefixStart(prefix))
+                        .setCountOnly(true))
+                .getHeader();
+    }
+
+    /// Returns the number of keys at a revision.
+    public long count(long revision) {
+        return range(RangeRequest.newBuilder()
+                        .setKey(RangeEnds.prefixStart(prefix))
+                        .setRangeEnd(RangeEnds.prefixEnd(prefix))
+                        .setRevision(revision)
+                        .setCountOnly(true))
+                .getCount();
     }
 
     /// Reads the keys in pages.
     ///
     /// @param revision 0 to read each page at the latest revision
     public void scan(long revision, Visitor visitor) throws IOException {
-        var request = RangeRequest.newBuilder()
-                .setKey(prefix)
-                .setRangeEnd(RangeEnds.prefixEnd(prefix))
-                .setRevision(revision);
+        var windows = new PrefixWindows(Key.of(prefix.asReadOnlyByteBuffer()));
         int limit = FIRST_PAGE_KEYS;
-        while (true) {
+        while (!windows.isDone()) {
+            var window = windows.range();
+            var request = RangeRequest.newBuilder()
+                    .setKey(ByteString.copyFrom(window.key().buffer()))
+                    .setRangeEnd(ByteString.copyFrom(window.end().buffer()))
+                    .setRevision(revision);
             RangeResponse page;
             try {
                 page = range(request.setLimit(limit));
@@ -86,12 +112,17 @@ public final class LivePrefix {
             for (var keyValue : page.getKvsList()) {
                 visitor.accept(keyValue);
             }
-            if (!page.getMore()) {
-                return;
+            if (page.getMore()) {
+                windows.readPart(key(page.getKvs(0)), key(page.getKvsList().getLast()), page.getCount());
+                limit = Math.clamp(page.getSerializedSize() > PAGE_BYTES ? limit / 2 : limit * 2, 1, MAX_PAGE_KEYS);
+            } else {
+                windows.readAll(page.getKvsCount());
             }
-            request.setKey(page.getKvsList().getLast().getKey().concat(ByteString.copyFrom(new byte[1])));
-            limit = Math.clamp(page.getSerializedSize() > PAGE_BYTES ? limit / 2 : limit * 2, 1, MAX_PAGE_KEYS);
         }
+    }
+
+    private static Key key(KeyValue keyValue) {
+        return Key.of(keyValue.getKey().asReadOnlyByteBuffer());
     }
 
     boolean hasLease(long id) {
@@ -112,6 +143,11 @@ public final class LivePrefix {
         return call(KVGrpc.getTxnMethod(), txn, RetryPolicy.ALWAYS);
     }
 
+    /// Commits a transaction, and repeats it only if it has certainly had no effect.
+    public TxnResponse commitOnce(TxnRequest txn) {
+        return call(KVGrpc.getTxnMethod(), txn, RetryPolicy.IF_NOT_SENT);
+    }
+
     /// Puts a key without a comparison, and returns the revision.
     long put(PutRequest put) {
         return call(KVGrpc.getPutMethod(), put, RetryPolicy.IF_NOT_SENT)
@@ -129,7 +165,7 @@ public final class LivePrefix {
         return String.valueOf(e.getMessage()).endsWith("lease not found");
     }
 
-    static boolean isTooLarge(RpcException e) {
+    public static boolean isTooLarge(RpcException e) {
         var message = String.valueOf(e.getMessage());
         return message.contains("code = ResourceExhausted")
                 || message.equals(Refusal.REQUEST_TOO_LARGE.text())

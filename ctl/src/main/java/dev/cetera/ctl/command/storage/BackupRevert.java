@@ -29,10 +29,6 @@ import java.util.Locale;
 
 /// The `backup revert` command: it plans, shows the plan, asks, and applies. Confined to the thread that runs it.
 final class BackupRevert {
-    /// The size limit for a response. A parsed one takes several times its wire size in heap.
-    private static final int MAX_RESPONSE_BYTES =
-            Math.clamp(Runtime.getRuntime().maxMemory() / 8, 4 << 20, 512 << 20);
-
     private final Session session;
     private final ByteString prefix;
     private final LivePrefix cluster;
@@ -40,7 +36,7 @@ final class BackupRevert {
     private BackupRevert(Session session, ByteString prefix) throws CommandException, IOException {
         this.session = session;
         this.prefix = prefix;
-        var rpc = session.connect(session.target().withMaxMessageBytes(MAX_RESPONSE_BYTES));
+        var rpc = session.connect(session.target().withMaxMessageBytes(LivePrefix.MAX_RESPONSE_BYTES));
         this.cluster = new LivePrefix(rpc, session.timeout(), prefix, session::log);
     }
 
