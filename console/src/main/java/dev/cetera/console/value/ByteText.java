@@ -29,7 +29,15 @@ public final class ByteText {
 
     /// Returns whether [#ofValue] has nothing to escape, so that a text field preserves the value.
     public static boolean isPlain(byte[] value) {
-        return ofValue(value).getBytes(UTF_8).length == value.length;
+        boolean isAscii = true;
+        for (byte b : value) {
+            if (b < 0) {
+                isAscii = false;
+            } else if ((b < ' ' || b == 0x7f) && !isAllowedInValue(b)) {
+                return false;
+            }
+        }
+        return isAscii || ofValue(value).getBytes(UTF_8).length == value.length;
     }
 
     /// Parses a key, as the inverse of [#of]. A backslash that does not start an escape is taken literally.

@@ -16,6 +16,8 @@ import dev.cetera.console.value.DecodedValue.Format;
 import dev.cetera.console.value.JsonLayout;
 import dev.cetera.console.value.Syntax;
 import dev.cetera.lab.fuzz.FuzzTarget.Budget;
+import dev.cetera.text.TextFiles;
+import java.nio.charset.CharacterCodingException;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashSet;
@@ -156,7 +158,12 @@ final class ConsoleTargets {
 
     private static String readImport(byte[] input) {
         var file = ExportFile.parse(input);
-        var tree = JsonParser.parseString(new String(input, UTF_8)).getAsJsonObject();
+        JsonObject tree;
+        try {
+            tree = JsonParser.parseString(TextFiles.decode(input)).getAsJsonObject();
+        } catch (CharacterCodingException e) {
+            throw new AssertionError("a file that is not text was accepted", e);
+        }
         var entries = tree.getAsJsonArray("entries");
         require(entries.size() == file.entries().size(), "the number of entries differs");
         var keys = new HashSet<Key>();
@@ -175,6 +182,8 @@ final class ConsoleTargets {
         return entry.has(field)
                 ? entry.get(field).getAsString().equals(new String(bytes, UTF_8))
                 : Arrays.equals(
-                        Base64.getDecoder().decode(entry.get(field + "Base64").getAsString()), bytes);
+                        Base64.getMimeDecoder()
+                                .decode(entry.get(field + "Base64").getAsString()),
+                        bytes);
     }
 }

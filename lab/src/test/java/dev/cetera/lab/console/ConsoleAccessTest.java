@@ -82,7 +82,8 @@ class ConsoleAccessTest {
                 .hasSize(6);
         assertThat(restricted.read("space").getAsJsonObject("usage").get("keys").getAsInt())
                 .isEqualTo(6);
-        assertThat(restricted.export()).contains("/b/one", "/z/1").doesNotContain("no\"");
+        assertThat(restricted.export()).contains("/b/one", "/z/1", "unreadable").doesNotContain("no\"");
+        assertThat(restricted.export("prefix", "/a/")).doesNotContain("unreadable");
         assertThat(restricted.get("tree", "prefix", "/drop/").body()).contains("NO_PERMISSION");
         assertThat(restricted.checkCluster()).isEmpty();
         try (var console = new ConsoleApi(root, false)) {

@@ -1,5 +1,6 @@
 package dev.cetera.lab.console;
 
+import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
@@ -127,6 +128,28 @@ class ConsoleKeysTest {
         assertThat(contents("to/")).isEqualTo(expected);
         assertThat(console.upload("import-plan", console.export("prefix", "none/")))
                 .contains("\"created\":0");
+    }
+
+    @Test
+    void anExportOmitsLeasedKeysAndSaysWhatItLacks() throws Exception {
+        long lease = client.lease().grant(Duration.ofHours(1)).id();
+        client.kv().put(Key.of("held/lock"), Value.of("holder"), PutOption.DEFAULTS.withLease(lease));
+        put("held/plain", "v");
+
+        assertThat(console.export("prefix", "held/"))
+                .contains("held/plain", "\"omitted\": [\"secrets\", \"leased\"]")
+                .doesNotContain("held/lock");
+        try (var parts = console.stream("export", "prefix", "held/")) {
+            assertThat(parts.toList().getLast()).contains("\"keys\":1", "\"omittedLeased\":1");
+        }
+    }
+
+    @Test
+    void anImportReadsUtf16AndNamesTheCauseOfOtherFiles() throws Exception {
+        assertThat(ExportFile.parse(file("wide/", 2).getBytes(UTF_16)).entries()).hasSize(2);
+        assertThat(importFile("{\"header\":{\"revision\":2},\"kvs\":[]}"))
+                .contains("ceteractl export", "Export in the console");
+        assertThat(importFile("{\"undo\":[{\"key\":\"a\",\"absent\":true}]}")).contains("ceteractl import");
     }
 
     private static Map<Key, Value> contents(String prefix) {

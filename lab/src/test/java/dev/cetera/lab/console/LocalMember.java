@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// A single member in this JVM, on free ports.
-record LocalMember(Cetera member, String endpoint) implements AutoCloseable {
-    static LocalMember start(Path directory, String... flags) throws Exception {
+public record LocalMember(Cetera member, String endpoint) implements AutoCloseable {
+    public static LocalMember start(Path directory, String... flags) throws Exception {
         var allFlags = new ArrayList<>(List.of(
                 "--data-dir=" + directory.resolve("data"),
                 "--listen-peer-urls=http://127.0.0.1:0",

@@ -6,7 +6,7 @@ import { code, div, input, label, li, p, ul } from "../dom.js";
 import { count, number } from "../format.js";
 import { banner, checkbox, Dialog, loading, meter, textField } from "../widgets.js";
 
-/** @typedef {{text: string, keys: number, omittedSecrets: number, expectedKeys: number, done: boolean}} Part */
+/** @typedef {{text: string, keys: number, omittedSecrets: number, omittedLeased: number, expectedKeys: number, done: boolean}} Part */
 /** @typedef {{prefix: string, created: number, differing: number, unchanged: number, differingKeys: string[], revision: number}} Plan */
 /** @typedef {{written: number, total: number, done: boolean}} Progress */
 
@@ -62,12 +62,13 @@ export function Export({ prefix: initial, revision, stale, onClose }) {
   };
   if (part?.done) {
     const omitted = part.omittedSecrets > 0 && ` Omitted ${count(part.omittedSecrets, "secret")}.`;
-    return h(Dialog, { title: "Export keys", onClose }, banner("good", `Exported ${count(part.keys, "key")}.`, omitted));
+    const leased = part.omittedLeased > 0 && ` Omitted ${count(part.omittedLeased, "key")} with a lease.`;
+    return h(Dialog, { title: "Export keys", onClose }, banner("good", `Exported ${count(part.keys, "key")}.`, omitted, leased));
   }
   return h(
     Dialog,
     { title: "Export keys", verb: "Export", dirty: prefix !== initial, submit, onClose },
-    p("", `Saves the keys and values ${revision ? `as of revision ${revision} ` : ""}as a JSON file, without their leases.`),
+    p("", `Saves the keys and values ${revision ? `as of revision ${revision} ` : ""}as a JSON file. Keys with a lease are omitted.`),
     stale && banner("warn", "They come from one member's copy, which may lack recent writes."),
     textField("Prefix; empty for all keys", { name: "prefix", value: prefix }, setPrefix),
     checkbox("Include secrets, unencrypted", "reveal", reveal, setReveal),
