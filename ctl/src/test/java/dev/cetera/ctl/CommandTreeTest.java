@@ -1,5 +1,6 @@
 package dev.cetera.ctl;
 
+import java.nio.file.Files;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.ctl.command.Commands;
@@ -45,6 +46,9 @@ class CommandTreeTest {
             member promote 1
             snapshot save DIR/snapshot
             backup revert --prefix=a --to-revision=1
+            export --prefix=a
+            import DIR/export.json --prefix=a --yes
+            diff DIR/export.json
             user add a:b
             user delete a
             user get a
@@ -107,6 +111,7 @@ class CommandTreeTest {
 
     CommandTreeTest(@TempDir Path dir) throws IOException {
         this.dir = dir;
+        Files.writeString(dir.resolve("export.json"), "{\"entries\": []}");
     }
 
     @AfterEach
@@ -182,7 +187,7 @@ class CommandTreeTest {
         var lines = Stream.of(boundedLines(), WAITING, UNTIMED)
                 .flatMap(List::stream)
                 .filter(line -> !line.startsWith("lock ")) // its further arguments are a command
-                .map(line -> line + " surplus")
+                .map(line -> line + (line.startsWith("diff ") ? " other surplus" : " surplus"))
                 .toList();
         var softly = new SoftAssertions();
         for (var command : start("ceteractl", lines, "--command-timeout=200ms").entrySet()) {

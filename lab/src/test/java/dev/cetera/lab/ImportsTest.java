@@ -27,9 +27,9 @@ class ImportsTest {
             console.value console.service console
             ctl.print ctl.line ctl.rpc ctl.check ctl.snapshot
             ctl.backup.store ctl.backup ctl.backup.archive ctl.backup.record ctl.backup.revert
-            ctl.migrate ctl.session ctl.past ctl.doctor ctl.health ctl.systemd
+            ctl.migrate ctl.session ctl.past ctl.transfer ctl.doctor ctl.health ctl.systemd
             ctl.command.auth ctl.command.cluster ctl.command.concurrency ctl.command.kv ctl.command.service
-            ctl.command.storage
+            ctl.command.storage ctl.command.transfer
             ctl.command ctl.v2 ctl
             config logs metrics tls token loop memory
             node node.spi node.certificate node.bootstrap node.join node.snapshot node.failover node.raft node.apply node.lease

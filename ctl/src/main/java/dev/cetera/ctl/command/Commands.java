@@ -24,6 +24,7 @@ import dev.cetera.ctl.command.storage.MigrateCommand;
 import dev.cetera.ctl.command.storage.PastCommands;
 import dev.cetera.ctl.command.storage.SnapshotCommands;
 import dev.cetera.ctl.command.storage.V2StoreCheckCommand;
+import dev.cetera.ctl.command.transfer.TransferCommands;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Help;
 import dev.cetera.ctl.session.GlobalFlags;
@@ -60,6 +61,9 @@ public final class Commands {
                     BackupCommands.BACKUP,
                     PastCommands.HISTORY,
                     PastCommands.SPACE,
+                    TransferCommands.EXPORT,
+                    TransferCommands.DIFF,
+                    TransferCommands.IMPORT,
                     MirrorCommand.MAKE_MIRROR,
                     MigrateCommand.MIGRATE,
                     LockCommand.LOCK,

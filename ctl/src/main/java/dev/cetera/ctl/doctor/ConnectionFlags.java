@@ -2,6 +2,7 @@ package dev.cetera.ctl.doctor;
 
 import dev.cetera.ctl.line.Flags;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// Copies the doctor's connection flags into the commands of its remedies, so that they run as printed. Settings from
@@ -28,17 +29,32 @@ public final class ConnectionFlags {
         return new Finding(finding.severity(), finding.check(), finding.member(), finding.message(), remedy);
     }
 
+    /// Returns the flags for another command, each after a space.
+    public static String of(Flags flags) {
+        return format(flags, _ -> true);
+    }
+
+    /// Quotes a word for a POSIX shell where that is needed.
+    public static String quote(String word) {
+        return Remedies.quote(word);
+    }
+
+    private static String format(Flags flags, Predicate<String> isWanted) {
+        var text = new StringBuilder();
+        for (var name : NAMES) {
+            if (flags.isSet(name) && isWanted.test(name)) {
+                var value = name.equals("user") ? flags.text(name).split(":", 2)[0] : flags.text(name);
+                text.append(" --").append(name).append('=').append(quote(value));
+            }
+        }
+        return text.toString();
+    }
+
     private static String addTo(String line, Flags flags) {
         if (!line.startsWith(PROGRAM) || line.contains(" --data-dir ")) {
             return line;
         }
-        var extraFlags = new StringBuilder();
-        for (var name : NAMES) {
-            if (flags.isSet(name) && !line.contains(" --" + name + " ")) {
-                var value = name.equals("user") ? flags.text(name).split(":", 2)[0] : flags.text(name);
-                extraFlags.append(" --").append(name).append('=').append(Remedies.quote(value));
-            }
-        }
+        var extraFlags = format(flags, name -> !line.contains(" --" + name + " "));
         // Insert the flags after the command, which scripts may match, and before any shell comment.
         int commentIndex = line.lastIndexOf("  # ");
         boolean hasComment = commentIndex >= 0

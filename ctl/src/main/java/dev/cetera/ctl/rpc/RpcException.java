@@ -36,6 +36,10 @@ public final class RpcException extends RuntimeException {
         return DEADLINE_EXCEEDED.equals(getMessage());
     }
 
+    public boolean is(Refusal refusal) {
+        return refusal.text().equals(getMessage());
+    }
+
     /// Returns whether the member does not have the method.
     public boolean isUnimplemented() {
         return String.valueOf(getMessage()).startsWith("rpc error: code = Unimplemented");

@@ -12,6 +12,8 @@ public enum ExitCode {
     BAD_FEATURE(4),
     INTERRUPTED(5),
     IO(6),
+    /// `diff` has found a difference.
+    DIFFERENT(10),
     /// `cluster doctor` has found a warning, and nothing unsafe.
     DOCTOR_WARNING(10),
     /// `cluster doctor` has found something unsafe.

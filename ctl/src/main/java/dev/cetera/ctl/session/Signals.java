@@ -100,7 +100,7 @@ public final class Signals implements AutoCloseable {
     }
 
     /// Like [#onSignal], but without a grace period: the JVM exits as soon as `action` returns.
-    static Signals onSignalWithoutGrace(Runnable action) {
+    public static Signals onSignalWithoutGrace(Runnable action) {
         var signals = new Signals(action);
         restoreJvmHandlers();
         try {

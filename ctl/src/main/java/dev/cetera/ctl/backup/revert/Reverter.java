@@ -1,9 +1,5 @@
 package dev.cetera.ctl.backup.revert;
 
-import dev.cetera.api.etcdserverpb.Compare;
-import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
-import dev.cetera.api.etcdserverpb.PutRequest;
-import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.ctl.rpc.RpcException;
@@ -34,32 +30,46 @@ public final class Reverter {
     private final LivePrefix cluster;
     private final BiConsumer<Step, Obstacle> obstacleListener;
     private final List<Step> batch = new ArrayList<>();
+    private final boolean isTrial;
     private int batchBytes;
     private long reverted;
     private long failed;
     private long skipped;
 
     public Reverter(LivePrefix cluster, BiConsumer<Step, Obstacle> obstacleListener) {
+        this(cluster, obstacleListener, false);
+    }
+
+    private Reverter(LivePrefix cluster, BiConsumer<Step, Obstacle> obstacleListener, boolean isTrial) {
         this.cluster = cluster;
         this.obstacleListener = obstacleListener;
+        this.isTrial = isTrial;
+    }
+
+    /// Returns a reverter whose comparisons all fail. It writes nothing, and the cluster still checks the size and the
+    /// permissions of each batch.
+    public static Reverter trial(LivePrefix cluster, BiConsumer<Step, Obstacle> obstacleListener) {
+        return new Reverter(cluster, obstacleListener, true);
     }
 
     /// Carries out a plan.
     ///
     /// @throws RpcException if the cluster fails, in which case some steps may be done
     public void apply(RevertPlan plan) throws IOException {
-        plan.forEach(step -> {
-            if (step.action() != Step.Action.SKIP) {
-                int bytes =
-                        step.past().getSerializedSize() + step.past().getKey().size();
-                if (batch.size() == BATCH_STEPS || batchBytes + bytes > BATCH_BYTES) {
-                    flush();
-                }
-                batch.add(step);
-                batchBytes += bytes;
-            }
-        });
+        plan.forEach(this::add);
         flush();
+    }
+
+    /// Adds a step to the batch, after committing the batch if it is full.
+    public void add(Step step) {
+        if (step.action() != Step.Action.SKIP) {
+            int bytes = step.past().getSerializedSize() + step.past().getKey().size();
+            if (batch.size() == BATCH_STEPS || batchBytes + bytes > BATCH_BYTES) {
+                flush();
+            }
+            batch.add(step);
+            batchBytes += bytes;
+        }
     }
 
     /// Returns the number of keys that are known to have their past state.
@@ -77,7 +87,8 @@ public final class Reverter {
         return skipped;
     }
 
-    private void flush() {
+    /// Commits the batch.
+    public void flush() {
         if (!batch.isEmpty()) {
             commit(batch);
         }
@@ -105,13 +116,14 @@ public final class Reverter {
     private @Nullable Obstacle tryCommit(List<Step> steps) {
         var txn = TxnRequest.newBuilder();
         for (var step : steps) {
-            txn.addCompare(Compare.newBuilder()
-                    .setKey(step.past().getKey())
-                    .setTarget(Compare.CompareTarget.MOD)
-                    .setModRevision(step.modRevision()));
-            txn.addSuccess(toRequestOp(step));
+            txn.addCompare(isTrial ? step.comparison().setModRevision(-1) : step.comparison());
+            txn.addSuccess(step.operation());
         }
         try {
+            if (isTrial) {
+                var _ = cluster.commit(txn.build());
+                return null;
+            }
             boolean succeeded = steps.size() == 1
                     ? commitAlone(steps.getFirst(), txn.build())
                     : cluster.commit(txn.build()).getSucceeded();
@@ -148,7 +160,7 @@ public final class Reverter {
         if (live.getModRevision() != step.modRevision()) {
             return isReverted(step, live);
         }
-        long revision = cluster.put(toRequestOp(step).getRequestPut());
+        long revision = cluster.put(step.operation().getRequestPut());
         var replaced = cluster.get(key, revision - 1);
         if (replaced.getModRevision() == step.modRevision()) {
             return true;
@@ -162,18 +174,5 @@ public final class Reverter {
     private static boolean isReverted(Step step, KeyValue live) {
         boolean exists = live.getModRevision() != 0;
         return step.action() == Step.Action.DELETE ? !exists : exists && Step.isSame(step.past(), live);
-    }
-
-    private static RequestOp.Builder toRequestOp(Step step) {
-        var past = step.past();
-        if (step.action() == Step.Action.DELETE) {
-            return RequestOp.newBuilder()
-                    .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(past.getKey()));
-        }
-        return RequestOp.newBuilder()
-                .setRequestPut(PutRequest.newBuilder()
-                        .setKey(past.getKey())
-                        .setValue(past.getValue())
-                        .setLease(past.getLease()));
     }
 }

@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.StringJoiner;
 
 /// The `backup verify` command. Confined to the thread that runs it.
-final class BackupVerify {
+public final class BackupVerify {
     private static final int ATTEMPTS = 3;
 
     private final Session session;
@@ -139,7 +139,7 @@ final class BackupVerify {
                 + (result.skippedHashes() == 0 ? "" : "; " + result.skippedHashes() + " could not be compared");
     }
 
-    static String pluralize(long number, String noun, String plural) {
+    public static String pluralize(long number, String noun, String plural) {
         return number + " " + noun + (number == 1 ? "" : plural);
     }
 

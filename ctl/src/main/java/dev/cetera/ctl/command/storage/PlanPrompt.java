@@ -10,8 +10,8 @@ import java.io.IOException;
 import java.util.Locale;
 import java.util.Set;
 
-/// The steps that the `backup` commands share which show a plan and ask before they apply it.
-final class PlanPrompt {
+/// The steps that the commands share which show a plan and ask before they apply it.
+public final class PlanPrompt {
     private PlanPrompt() {}
 
     /// A plan has only the simple output format.
@@ -23,7 +23,7 @@ final class PlanPrompt {
     }
 
     /// Returns if the user agrees, or has given `--yes`.
-    static void confirm(Session session, String question) throws CommandException, IOException {
+    public static void confirm(Session session, String question) throws CommandException, IOException {
         if (session.flags().isTrue("yes")) {
             return;
         }
