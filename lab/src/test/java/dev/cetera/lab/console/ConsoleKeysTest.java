@@ -146,7 +146,8 @@ class ConsoleKeysTest {
 
     @Test
     void anImportReadsUtf16AndNamesTheCauseOfOtherFiles() throws Exception {
-        assertThat(ExportFile.parse(file("wide/", 2).getBytes(UTF_16)).entries()).hasSize(2);
+        assertThat(ExportFile.parse(file("wide/", 2).getBytes(UTF_16)).entries())
+                .hasSize(2);
         assertThat(importFile("{\"header\":{\"revision\":2},\"kvs\":[]}"))
                 .contains("ceteractl export", "Export in the console");
         assertThat(importFile("{\"undo\":[{\"key\":\"a\",\"absent\":true}]}")).contains("ceteractl import");

@@ -1,13 +1,13 @@
 package dev.cetera.ctl.command.transfer;
 
-import dev.cetera.ctl.print.DiffPrinter;
-import dev.cetera.console.value.LineDiff;
 import static dev.cetera.ctl.command.storage.BackupVerify.pluralize;
 
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import dev.cetera.console.service.ExportWriter;
+import dev.cetera.console.value.LineDiff;
 import dev.cetera.ctl.backup.revert.Step;
+import dev.cetera.ctl.print.DiffPrinter;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.transfer.Change;
 import dev.cetera.ctl.transfer.ImportPlan;
