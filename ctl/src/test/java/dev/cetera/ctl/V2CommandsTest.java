@@ -87,6 +87,20 @@ class V2CommandsTest {
     }
 
     @Test
+    void aFlagBetweenKeyAndValueIsRefusedBecauseEtcdctlSwapsThem() {
+        for (var command : List.of("set", "mk", "update")) {
+            assertThat(run(endpoint, command, "key", "--ttl", "5", "value").err()).contains("would swap them");
+        }
+        assertThat(requests).isEmpty();
+
+        for (var line : List.of("set --ttl 5 key value", "set key value --ttl 5", "set --ttl 5 -- key value")) {
+            requests.clear();
+            run(endpoint, ("--no-sync " + line).split(" ", -1));
+            assertThat(requests).as(line).singleElement().asString().contains("/v2/keys/key", "value=value");
+        }
+    }
+
+    @Test
     void onlyRepeatableRequestsGoToTheNextEndpointAfterAServerError() {
         var endpoints = endpoint + "," + endpoint;
         responses.addAll(List.of("500", SET_RESPONSE));

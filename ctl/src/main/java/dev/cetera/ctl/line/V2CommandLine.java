@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 /// @param command the command to run; a group if the line names none of its commands
 /// @param flags the values of the command's own flags
 /// @param arguments the remaining words, as [dev.cetera.golang.RawText]
-public record V2CommandLine<S>(Command<S> command, Flags globals, Flags flags, List<String> arguments) {
+/// @param isReordered whether arguments after the flags now come before those that preceded the flags, as in etcdctl
+public record V2CommandLine<S>(Command<S> command, Flags globals, Flags flags, List<String> arguments, boolean isReordered) {
     /// Accepted by every command.
     public static final Flag HELP = Flag.bool("help", false, "show help").withShorthand("h");
 
@@ -36,7 +37,7 @@ public record V2CommandLine<S>(Command<S> command, Flags globals, Flags flags, L
 
     public static <S> V2CommandLine<S> read(Command<S> root, List<String> words) throws BadFlagException {
         var globals = flagsOf(root);
-        var line = new V2CommandLine<>(root, globals, globals, parse(root, globals, words));
+        var line = new V2CommandLine<>(root, globals, globals, parse(root, globals, words), false);
         while (!line.flags.isTrue(HELP.name()) && !line.arguments.isEmpty()) {
             var child = child(line.command, line.arguments.getFirst());
             if (child == null) {
@@ -45,7 +46,9 @@ public record V2CommandLine<S>(Command<S> command, Flags globals, Flags flags, L
             var rest = line.arguments.subList(1, line.arguments.size());
             var flags = flagsOf(child);
             var arguments = parse(child, flags, child.action() == null ? rest : flagsFirst(rest));
-            line = new V2CommandLine<>(child, globals, flags, arguments);
+            long leading = rest.stream().takeWhile(word -> !isFlag(word)).count();
+            boolean isReordered = leading > 0 && !arguments.equals(rest) && arguments.size() > leading;
+            line = new V2CommandLine<>(child, globals, flags, arguments, isReordered);
         }
         return line;
     }

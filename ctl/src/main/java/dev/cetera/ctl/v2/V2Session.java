@@ -80,11 +80,15 @@ final class V2Session implements AutoCloseable {
         return arguments();
     }
 
-    /// Fails if an argument after the first `max` would be ignored.
+    /// Fails if an argument after the first `max` would be ignored, or if the arguments would change places.
     void rejectSurplusArguments(int max) throws ExitException {
         var error = SurplusArguments.describe(line.command().name(), arguments(), max);
         if (error.isPresent()) {
             throw ExitException.badArguments(error.get());
+        }
+        if (max > 1 && line.isReordered()) {
+            throw ExitException.badArguments(
+                    "a flag between the key and the value would swap them; put the flags before or after both");
         }
     }
 
