@@ -87,6 +87,7 @@ class TransferCommandsTest {
         bench.refuse("export --prefix /app/ --output @app.json --rev 999999999", 3, "future revision");
         bench.refuse("export --prefix /app/ --output @app.json --from @app.json", 128, "a source is only read");
         bench.refuse("export --prefix /app/ --output @", 6, "is not a regular file");
+        bench.refuse("export --prefix /app/ --output @'app.json'", 6, "has quotes");
         bench.refuse("export /app/", 128, "name the keys with --prefix");
 
         assertThat(bench.run("export --prefix /typo/").out()).isEmpty();

@@ -1,5 +1,6 @@
 package dev.cetera.ctl.command.transfer;
 
+import dev.cetera.paths.NewPaths;
 import static dev.cetera.ctl.command.storage.BackupVerify.pluralize;
 
 import com.google.gson.JsonObject;
@@ -65,6 +66,7 @@ final class ExportCommand {
             return;
         }
         var path = Path.of(flags.text("output"));
+        NewPaths.check("--output", path);
         session.require(!isInSource(session, path), "--output is --from or lies within it, and a source is only read");
         try (var file = new PendingFile(path)) {
             var export = new ExportCommand(session, file.out(), true);

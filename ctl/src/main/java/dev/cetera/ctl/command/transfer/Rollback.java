@@ -1,5 +1,6 @@
 package dev.cetera.ctl.command.transfer;
 
+import dev.cetera.paths.NewPaths;
 import com.google.protobuf.ByteString;
 import dev.cetera.ctl.doctor.ConnectionFlags;
 import dev.cetera.ctl.session.CommandException;
@@ -47,6 +48,7 @@ final class Rollback {
     static Rollback prepare(Session session, ImportPlan plan, ByteString prefix) throws CommandException, IOException {
         var flags = session.flags();
         var path = flags.isSet("undo-file") ? Path.of(flags.text("undo-file")) : defaultPath(session, plan);
+        NewPaths.check("--undo-file", path);
         var rollback = new Rollback(session, new UndoFile(path), prefix);
         if (rollback.isReused) {
             var match = rollback.file.match(plan, prefix, session.terminal().temporaryDirectory());
