@@ -414,7 +414,9 @@ class CeteractlInteropTest {
         if (expected.equals(actual)) {
             return;
         }
+        boolean bothRefuse = expected.code() != 0 && expected.code() == actual.code();
         EXPECTED_DIFFERENCES.stream()
+                .filter(_ -> bothRefuse || !line.args().startsWith("txn"))
                 .filter(difference -> Pattern.matches(difference.commandPattern(), line.args()))
                 .findFirst()
                 .ifPresentOrElse(
