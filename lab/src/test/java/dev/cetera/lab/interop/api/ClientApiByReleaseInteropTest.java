@@ -320,6 +320,8 @@ class ClientApiByReleaseInteropTest {
                         : new String(in.readAllBytes(), StandardCharsets.UTF_8);
             }
         }
+        // This preamble depends on the Go version that has built etcd, and not on etcd's release.
+        body = body.replace("json: cannot unmarshal string into Go value of type []uint8: illegal", "illegal");
         if (!body.startsWith("{")) {
             // The checks of a probe are listed in no fixed order.
             return head + List.of(body.split("\n", -1)).stream().sorted().collect(Collectors.joining("|"));
