@@ -39,7 +39,8 @@ public record LineDiff(List<Line> lines, boolean truncated) {
 
     private static LineDiff of(DecodedValue before, DecodedValue after, DecodedValue.@Nullable Format format) {
         var current = after.render(format, MAX_VALUE_CHARS);
-        var old = before.render(current.format(), MAX_VALUE_CHARS);
+        // An empty value has no format to follow, as after a deletion.
+        var old = before.render(current.text().isEmpty() ? format : current.format(), MAX_VALUE_CHARS);
         var diff = of(old.text(), current.text());
         return new LineDiff(diff.lines, diff.truncated || old.truncated() || current.truncated());
     }

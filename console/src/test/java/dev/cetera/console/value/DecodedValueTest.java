@@ -45,6 +45,12 @@ class DecodedValueTest {
     }
 
     @Test
+    void aRemovedKubernetesObjectIsDecodedInADiff() {
+        assertThat(LineDiff.ofValues(POD, new byte[0]).lines())
+                .contains(new LineDiff.Line(LineDiff.Change.REMOVED, "kind: Pod"));
+    }
+
+    @Test
     void aKubernetesObjectHasNamedFieldsAndNumbersForUnknownOnes() {
         var value = new DecodedValue(POD);
         assertThat(value.kind()).isEqualTo("v1 Pod");

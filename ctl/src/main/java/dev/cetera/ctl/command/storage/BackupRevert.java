@@ -5,10 +5,8 @@ import static dev.cetera.ctl.command.storage.BackupVerify.pluralize;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.ClusterGrpc;
-import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.Member;
 import dev.cetera.api.etcdserverpb.MemberListRequest;
-import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.ctl.backup.BackupException;
 import dev.cetera.ctl.backup.RestorePoint;
 import dev.cetera.ctl.backup.SegmentHeader;
@@ -116,10 +114,7 @@ final class BackupRevert {
     private boolean isOfThisCluster(PastSource snapshot) throws CommandException, IOException {
         var members = session.callIdempotent(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
         var ids = members.getMembersList().stream().map(Member::getID).toList();
-        var probe = RangeRequest.newBuilder().setKey(prefix).setCountOnly(true).build();
-        long revision = session.callIdempotent(KVGrpc.getRangeMethod(), probe)
-                .getHeader()
-                .getRevision();
+        long revision = cluster.revision();
         return snapshot.read(history -> history.canBeOf(ids, revision));
     }
 
