@@ -6,6 +6,7 @@ import dev.cetera.ctl.session.Session;
 import dev.cetera.golang.GoDuration;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.Semaphore;
 
 /// Limits the total time that a command spends reading files, by interrupting its thread. As for `snapshot save`, only
 /// a `--command-timeout` on the command line counts, because the default and the variable are meant for short calls.
@@ -35,10 +36,14 @@ final class TimeLimit {
         }
         long startNanos = System.nanoTime();
         var worker = Thread.currentThread();
+        var mayInterrupt = new Semaphore(1);
         var timer = Thread.ofPlatform().name("time limit").daemon().start(() -> {
             try {
                 Thread.sleep(remaining);
-                worker.interrupt();
+                if (mayInterrupt.tryAcquire()) {
+                    worker.interrupt();
+                    mayInterrupt.release();
+                }
             } catch (InterruptedException _) {
                 // The step has ended in time.
             }
@@ -51,22 +56,11 @@ final class TimeLimit {
             }
             throw e;
         } finally {
-            stop(timer);
+            mayInterrupt.acquireUninterruptibly();
+            timer.interrupt();
+            var _ = Thread.interrupted();
             spentNanos += System.nanoTime() - startNanos;
         }
-    }
-
-    /// Waits for the timer's end, and clears the interrupt that it may have caused.
-    private static void stop(Thread timer) {
-        timer.interrupt();
-        while (timer.isAlive()) {
-            try {
-                timer.join();
-            } catch (InterruptedException _) {
-                // The timer has just expired.
-            }
-        }
-        var _ = Thread.interrupted();
     }
 
     private CommandException exceeded() {
