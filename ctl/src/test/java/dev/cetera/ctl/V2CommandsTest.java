@@ -89,7 +89,8 @@ class V2CommandsTest {
     @Test
     void aFlagBetweenKeyAndValueIsRefusedBecauseEtcdctlSwapsThem() {
         for (var command : List.of("set", "mk", "update")) {
-            assertThat(run(endpoint, command, "key", "--ttl", "5", "value").err()).contains("would swap them");
+            assertThat(run(endpoint, command, "key", "--ttl", "5", "value").err())
+                    .contains("would swap them");
         }
         assertThat(requests).isEmpty();
 

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// @param flags the values of the command's own flags
 /// @param arguments the remaining words, as [dev.cetera.golang.RawText]
 /// @param isReordered whether arguments after the flags now come before those that preceded the flags, as in etcdctl
-public record V2CommandLine<S>(Command<S> command, Flags globals, Flags flags, List<String> arguments, boolean isReordered) {
+public record V2CommandLine<S>(
+        Command<S> command, Flags globals, Flags flags, List<String> arguments, boolean isReordered) {
     /// Accepted by every command.
     public static final Flag HELP = Flag.bool("help", false, "show help").withShorthand("h");
 

@@ -1,6 +1,5 @@
 package dev.cetera.ctl.command.transfer;
 
-import dev.cetera.paths.NewPaths;
 import static dev.cetera.ctl.command.storage.BackupVerify.pluralize;
 
 import com.google.gson.JsonObject;
@@ -19,6 +18,7 @@ import dev.cetera.ctl.session.Progress;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.transfer.PendingFile;
 import dev.cetera.golang.GoStrconv;
+import dev.cetera.paths.NewPaths;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;

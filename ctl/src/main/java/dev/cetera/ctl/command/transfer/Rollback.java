@@ -1,6 +1,5 @@
 package dev.cetera.ctl.command.transfer;
 
-import dev.cetera.paths.NewPaths;
 import com.google.protobuf.ByteString;
 import dev.cetera.ctl.doctor.ConnectionFlags;
 import dev.cetera.ctl.session.CommandException;
@@ -11,6 +10,7 @@ import dev.cetera.ctl.transfer.ImportTransaction;
 import dev.cetera.ctl.transfer.UndoFile;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
+import dev.cetera.paths.NewPaths;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
