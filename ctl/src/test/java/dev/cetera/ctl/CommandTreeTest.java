@@ -49,6 +49,7 @@ class CommandTreeTest {
             export --prefix=a
             import DIR/export.json --prefix=a --yes
             diff DIR/export.json
+            history a
             user add a:b
             user delete a
             user get a
@@ -82,6 +83,7 @@ class CommandTreeTest {
             snapshot status DIR/a
             snapshot restore DIR/a
             hashkv DIR/a
+            space --from=DIR
             migrate --data-dir=DIR
             check v2store --data-dir=DIR
             backup run --to=DIR
