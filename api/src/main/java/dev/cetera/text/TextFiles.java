@@ -1,5 +1,6 @@
 package dev.cetera.text;
 
+import java.util.regex.Pattern;
 import com.google.common.io.CharStreams;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -16,6 +17,11 @@ public final class TextFiles {
     /// What is wrong with a file that cannot be decoded. It follows the file's name in a message.
     public static final String NOT_TEXT = "is neither UTF-8 nor UTF-16 with a byte order mark";
 
+    /// What UTF-16 adds to ASCII: its marks, and one zero byte per character.
+    private static final Pattern WIDE_BYTES = Pattern.compile("\\xFF\\xFE|\\xFE\\xFF|(?<!\\x00)\\x00(?!\\x00)");
+
+    private static final String WIDE_NO_BREAK_SPACE = "\u00a0\0";
+
     private TextFiles() {}
 
     public static String decode(byte[] content) throws CharacterCodingException {
@@ -28,14 +34,13 @@ public final class TextFiles {
         }
     }
 
-    /// Decodes a format whose content is ASCII and whose comments may be in any encoding, such as PEM. Go's programs
-    /// read these formats as bytes, so malformed text is left to their parsers, which refuse it outside a comment.
+    /// Decodes a format whose content is ASCII, such as PEM. [#decode] does not do for it: Go's programs read it as
+    /// bytes, so its comments may be in any encoding, and users join its files, so one may be UTF-16 only in part. A
+    /// mark at the start would then hide the later CAs or revocations.
     public static String decodeAsciiFormat(byte[] content) {
-        try {
-            return decode(content);
-        } catch (CharacterCodingException e) {
-            return new String(content, StandardCharsets.UTF_8);
-        }
+        var bytes = new String(content, StandardCharsets.ISO_8859_1).replace(WIDE_NO_BREAK_SPACE, " ");
+        var narrow = WIDE_BYTES.matcher(bytes).replaceAll("").getBytes(StandardCharsets.ISO_8859_1);
+        return new String(narrow, StandardCharsets.UTF_8).replace("\uFEFF", "");
     }
 
     /// Reads and decodes a file. If it is not text, the exception's message names it and says so.

@@ -98,9 +98,9 @@ public final class ClusterCaFile {
         return text + "\n" + LAST_LINE + "\n";
     }
 
-    /// Also removes what copying adds: the byte order marks of joined files, and no-break spaces.
+    /// Also replaces the no-break spaces that copying adds.
     private static String decode(byte[] bytes) {
-        return TextFiles.decodeAsciiFormat(bytes).replace("\uFEFF", "").replace('\u00a0', ' ');
+        return TextFiles.decodeAsciiFormat(bytes).replace('\u00a0', ' ');
     }
 
     /// Returns the lines from [#FIRST_LINE] to [#LAST_LINE], without indentation, comments and blank lines.

@@ -1,5 +1,7 @@
 package dev.cetera.x509;
 
+import static java.nio.charset.StandardCharsets.UTF_16BE;
+import java.io.ByteArrayOutputStream;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -59,6 +61,21 @@ class PemTest {
 
             assertThat(Pem.blocks(bytes)).as("seed %d", seed).map(Pem::text).isEqualTo(expected);
             assertThat(Pem.skippedLines(bytes)).as("seed %d", seed).isEmpty();
+        }
+    }
+
+    @Test
+    void joinedFilesMayDifferInTheirEncoding() {
+        var charsets = List.of(UTF_8, UTF_16LE, UTF_16BE);
+        for (int seed = 0; seed < 200; seed++) {
+            var random = new Random(seed * 7919L);
+            var file = new ByteArrayOutputStream();
+            for (var type : List.of("A", "B", "C")) {
+                var charset = charsets.get(random.nextInt(charsets.size()));
+                var text = "# Autorité 证书\n" + block(type) + "\n".repeat(random.nextInt(2));
+                file.writeBytes(((charset.equals(UTF_8) ? "" : "\uFEFF") + text).getBytes(charset));
+            }
+            assertThat(Pem.blocks(file.toByteArray())).as("seed %d", seed).map(Pem::type).containsExactly("A", "B", "C");
         }
     }
 
