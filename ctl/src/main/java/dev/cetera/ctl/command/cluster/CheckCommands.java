@@ -98,9 +98,9 @@ public final class CheckCommands {
         return session.optionalTimeout(session.timeout());
     }
 
-    /// The cleanup takes longer than a short command, for which the environment variable is meant.
+    /// A short `--command-timeout` must not leave the check's keys behind.
     private static Duration cleanupTimeout(Session session) {
-        return session.flags().isSet("command-timeout") ? session.timeout() : CLEANUP_TIMEOUT;
+        return session.timeout().compareTo(CLEANUP_TIMEOUT) > 0 ? session.timeout() : CLEANUP_TIMEOUT;
     }
 
     private static void performance(Session session) throws CommandException, IOException, InterruptedException {
