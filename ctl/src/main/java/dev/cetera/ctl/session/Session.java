@@ -315,9 +315,12 @@ public final class Session implements AutoCloseable {
         if (target != null && message.endsWith(Refusal.PERMISSION_DENIED.text())) {
             return CertificateUser.diagnose(target, timeout());
         }
-        if (NO_RESPONSE_ERRORS.stream().noneMatch(message::contains)) {
-            return List.of();
-        }
+        return NO_RESPONSE_ERRORS.stream().anyMatch(message::contains) ? diagnoseConnections() : List.of();
+    }
+
+    /// Returns one diagnosis per endpoint that cannot be reached. Another thread may call this once all connections
+    /// are open.
+    public List<String> diagnoseConnections() throws InterruptedException {
         var diagnoses = new ArrayList<Supplier<Optional<String>>>();
         for (var usedTarget : new LinkedHashSet<>(targets)) {
             for (var endpoint : usedTarget.endpoints()) {

@@ -148,8 +148,8 @@ public final class MirrorCommand {
             long surplus = Math.max(0, count - copiedKeys.get());
             session.warn(copied + "Keys that only the destination has: " + surplus + ".");
             if (surplus > 0) {
-                session.warn("Warning: the mirror does not delete them. If the source has deleted them, delete the"
-                        + " destination's prefix and start the mirror again.");
+                session.warn("Warning: the mirror does not delete them. They are missed deletes, or keys of other"
+                        + " writers" + (newPrefix.isEmpty() ? " anywhere in the destination." : " under its prefix."));
             }
         } catch (EtcdException | RpcException e) {
             session.warn(copied + "Cannot count the keys that only the destination has: " + e.getMessage());
@@ -192,8 +192,12 @@ public final class MirrorCommand {
 
     private void reportProgress(Session session) {
         try {
-            while (true) {
+            for (boolean isFirst = true; ; isFirst = false) {
                 Thread.sleep(REPORT_INTERVAL);
+                if (isFirst && copiedKeys.get() == 0) {
+                    // The mirror waits for both clusters without a limit, so no error would name the cause.
+                    session.diagnoseConnections().forEach(session::warn);
+                }
                 session.println(String.valueOf(copiedKeys.get()));
                 session.terminal().out().flush();
             }
