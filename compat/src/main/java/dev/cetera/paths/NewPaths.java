@@ -22,6 +22,7 @@ public final class NewPaths {
             new Fault("quotes", Pattern.compile("^" + QUOTE + "|" + QUOTE + "\\z")),
             new Fault("a carriage return", Pattern.compile("\\r")),
             new Fault("a control character or a byte order mark", Pattern.compile("[\\p{Cntrl}\\uFEFF]")),
+            new Fault("a comment", Pattern.compile("\\h#\\h")),
             new Fault("white space at the start or end of a name", Pattern.compile("^\\h|\\h\\z")));
 
     private NewPaths() {}

@@ -27,7 +27,8 @@ class NewPathsTest {
                 "f\n", "a control character",
                 "g ", "white space",
                 " /h/data", "white space",
-                "i /data", "white space");
+                "i /data", "white space",
+                "j # the data", "a comment");
         for (var fault : faults.entrySet()) {
             var path = directory.resolve(fault.getKey());
             assertRefused(path, fault.getValue());
@@ -48,7 +49,7 @@ class NewPathsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", ".", "/", "../data", "/absent/My Data/it's here/", "default.etcd"})
+    @ValueSource(strings = {"", ".", "/", "../data", "/absent/My Data/it's here/", "default.etcd", "copy #2"})
     void ordinaryPathIsAccepted(String path) {
         assertThatCode(() -> NewPaths.check("--data-dir", Path.of(path))).doesNotThrowAnyException();
     }

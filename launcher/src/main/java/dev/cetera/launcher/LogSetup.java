@@ -31,6 +31,8 @@ final class LogSetup {
     /// the default format. After that, they are written as text.
     private static final Duration RELEASE_WAIT_TIMEOUT = Duration.ofSeconds(5);
 
+    private static final List<String> STREAMS = List.of(LogOptions.STDERR, LogOptions.STDOUT, LogOptions.JOURNAL);
+
     private final Config.Logging logging;
     private final LogOptions options;
     private final boolean isJoining;
@@ -46,6 +48,7 @@ final class LogSetup {
     /// @param stderrReader the consumer of `err`
     /// @param release      the estimate of the presented release
     Logs install(OutputStream out, OutputStream err, Logs.Reader stderrReader, Version release) throws IOException {
+        checkPaths();
         var outputs = new ArrayList<LogOutput>();
         for (var name : outputNames()) {
             outputs.add(
@@ -64,9 +67,29 @@ final class LogSetup {
         return Logs.install(outputs, isDefaultOutput ? stderrReader : Logs.Reader.PLAIN, format, bufferDuration);
     }
 
+    /// Fails if the path of a log file would not be created.
+    void checkPaths() throws IOException {
+        for (var name : outputNames()) {
+            try {
+                if (!STREAMS.contains(name)) {
+                    NewPaths.check("the path", Path.of(fileName(name)));
+                }
+            } catch (IOException | InvalidPathException e) {
+                throw cannotOpen(name, e);
+            }
+        }
+    }
+
+    private String fileName(String name) throws IOException {
+        return options.rotation() == null ? LogFileUrl.toFileName(name) : name;
+    }
+
+    private static IOException cannotOpen(String name, Exception cause) {
+        return new IOException("--log-outputs: cannot open " + name + ": " + cause.getMessage(), cause);
+    }
+
     boolean writesOnlyToFiles() {
-        return outputNames().stream()
-                .noneMatch(List.of(LogOptions.STDERR, LogOptions.STDOUT, LogOptions.JOURNAL)::contains);
+        return outputNames().stream().noneMatch(STREAMS::contains);
     }
 
     private List<String> outputNames() {
@@ -78,10 +101,8 @@ final class LogSetup {
     private LogOutput openFile(String name) throws IOException {
         var rotation = options.rotation();
         try {
-            var fileName = rotation == null ? LogFileUrl.toFileName(name) : name;
-            NewPaths.check("the path", Path.of(fileName));
             if (rotation == null) {
-                return LogOutput.of(new FileOutputStream(fileName, true));
+                return LogOutput.of(new FileOutputStream(fileName(name), true));
             }
             return new RotatingFile(
                     Path.of(name),
@@ -93,7 +114,7 @@ final class LogSetup {
                     rotation.localTime() ? Clock.system(ZoneId.systemDefault()) : Clock.systemUTC(),
                     cleanup -> Thread.ofVirtual().name("log-cleanup").start(cleanup));
         } catch (IOException | InvalidPathException e) {
-            throw new IOException("--log-outputs: cannot open " + name + ": " + e.getMessage(), e);
+            throw cannotOpen(name, e);
         }
     }
 

@@ -174,6 +174,7 @@ public final class Main {
         logs.setLevel(LogLevel.WARNING);
         notes.forEach(Main::log);
         try {
+            new LogSetup(config).checkPaths();
             ConfigCheck.run(config);
         } catch (IOException e) {
             LOG.critical(describeError(e));

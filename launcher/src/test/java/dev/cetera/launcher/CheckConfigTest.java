@@ -174,7 +174,7 @@ final class CheckConfigTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"data-dir, true", "data-dir, false", "wal-dir, false", "audit-log-path, false", "log-outputs, false"})
+    @CsvSource({"data-dir, true", "data-dir, false", "wal-dir, false", "audit-log-path, false", "log-outputs, false", "log-outputs, true"})
     void pathWithQuotesIsNotCreated(String flag, boolean checkOnly) {
         var args = flags("FILES --check-config=" + checkOnly);
         args.add("--" + flag + "=" + untouched.resolve("\"path\""));
@@ -184,6 +184,21 @@ final class CheckConfigTest {
         assertThat(result.code()).isEqualTo(1);
         assertThat(result.err()).contains("--" + flag, " has quotes");
         assertThat(untouched).isEmptyDirectory();
+    }
+
+    @Test
+    void logOutputsMayHaveSpacesAfterCommas() {
+        var args = flags("FILES --check-config");
+        args.add("--log-outputs=stderr, stdout");
+
+        assertThat(run(args, Map.of()).code()).isZero();
+    }
+
+    @Test
+    void aDefaultDirectoryWithQuotesIsBlamedOnTheName() {
+        var result = run(List.of("--check-config", "--name=\"a\""), Map.of());
+
+        assertThat(result.err()).contains("--name", " has quotes").doesNotContain("--data-dir \"");
     }
 
     @Test

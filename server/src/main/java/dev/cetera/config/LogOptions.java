@@ -60,6 +60,7 @@ public record LogOptions(
     /// @throws IllegalArgumentException with etcd's message, if they are invalid
     public static LogOptions of(Settings settings) {
         var outputs = settings.get(MemberSetting.LOG_OUTPUTS).stream()
+                .map(String::strip)
                 .filter(name -> !name.isEmpty())
                 .distinct()
                 .toList();

@@ -13,7 +13,8 @@ public final class PathCheck {
 
     public static void run(Config config) throws IOException {
         var dataDir = Path.of(config.dataDir());
-        NewPaths.check("--data-dir", dataDir);
+        boolean isNamed = config.settings().isSet("data-dir");
+        NewPaths.check(isNamed ? "--data-dir" : "the data directory, which is named after --name,", dataDir);
         var walDir = config.walDir();
         // While autopilot repairs a member, its WAL directory is empty.
         if (walDir != null && !Files.isDirectory(dataDir.resolve("damaged"))) {
