@@ -83,6 +83,7 @@ class V2CommandsTest {
             assertThat(result.err()).as(line).contains("would be ignored").doesNotContain("words");
             assertThat(result.code()).as(line).isEqualTo(1);
         }
+        assertThat(run(endpoint, "ls", "-p", "/", "--sort").err()).contains("put all flags");
         assertThat(requests).isEmpty();
     }
 

@@ -25,6 +25,10 @@ public final class SurplusArguments {
     public static Optional<String> describe(String command, List<String> arguments, int max) {
         for (int i = max; i < arguments.size(); i++) {
             if (!arguments.get(i).isEmpty()) {
+                if (arguments.stream().limit(i + 1).anyMatch(word -> word.matches("--[a-z-]*(=.*)?"))) {
+                    return Optional.of("argument " + (i + 1) + " would be ignored; put all flags, and then --, before"
+                            + " the first argument");
+                }
                 return Optional.of("argument " + (i + 1) + " would be ignored: " + command + " takes "
                         + (max == 0
                                 ? "only flags, which --help lists"
