@@ -43,6 +43,14 @@ class CtlTest {
         assertThat(commandResult.out()).startsWith("NAME:\n\tget - Reads a key or a range of keys\n");
     }
 
+    @Test
+    void aValueThatStartsWithADashIsNotEchoed() {
+        for (var value : new String[] {"-s3cret", "-----BEGIN s3cret", "-- s3cret"}) {
+            assertThat(runCtl("put", "k", value).err()).contains("put -- before").doesNotContain("3cret");
+        }
+        assertThat(runCtl("put", "k", "v", "--leas=1").err()).contains("unknown flag: --leas");
+    }
+
     private static void assertFails(int code, String error, String... arguments) {
         assertThat(runCtl(arguments)).isEqualTo(new CommandResult(code, "", "Error: " + error + "\n"));
     }

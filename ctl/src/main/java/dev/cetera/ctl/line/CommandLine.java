@@ -62,7 +62,7 @@ public record CommandLine<S>(
     public static <S> CommandLine<S> flags(Command<S> command, List<String> line) throws UsageException {
         var knownFlags = new ArrayList<>(command.allFlags());
         knownFlags.add(HELP);
-        var reader = new Reader(new Flags(knownFlags, command.fixedFlags()), line);
+        var reader = new Reader(new Flags(knownFlags, command.fixedFlags()), line, command.name().equals("put"));
         reader.read();
         var action = reader.flags.isTrue(HELP.name()) ? Action.HELP : Action.RUN;
         int argsBefore = reader.separatorIndex < 0 ? reader.args.size() : reader.separatorIndex;
@@ -104,11 +104,13 @@ public record CommandLine<S>(
     private static final class Reader {
         private final Flags flags;
         private final List<String> line;
+        private final boolean takesValue;
         private final List<String> args = new ArrayList<>();
         private int next;
         private int separatorIndex = -1;
 
-        Reader(Flags flags, List<String> line) {
+        Reader(Flags flags, List<String> line, boolean takesValue) {
+            this.takesValue = takesValue;
             this.flags = flags;
             this.line = line;
         }
@@ -134,13 +136,13 @@ public record CommandLine<S>(
         private void readLongFlag(String argument) throws UsageException {
             var body = argument.substring(2);
             if (body.startsWith("-") || body.startsWith("=")) {
-                throw new UsageException("bad flag syntax: " + argument);
+                throw notAFlag(argument, "bad flag syntax: " + argument);
             }
             int equalsIndex = body.indexOf('=');
             var name = equalsIndex < 0 ? body : body.substring(0, equalsIndex);
             var flag = flags.byName(name);
             if (flag == null) {
-                throw new UsageException("unknown flag: --" + name);
+                throw notAFlag(argument, "unknown flag: --" + name);
             }
             if (equalsIndex >= 0) {
                 set(flag, body.substring(equalsIndex + 1));
@@ -156,7 +158,7 @@ public record CommandLine<S>(
                 char letter = argument.charAt(i);
                 var flag = flags.byShorthand(letter);
                 if (flag == null) {
-                    throw new UsageException("unknown shorthand flag: '" + letter + "' in " + argument.charAt(0)
+                    throw notAFlag(argument, "unknown shorthand flag: '" + letter + "' in " + argument.charAt(0)
                             + argument.substring(i));
                 }
                 var remaining = argument.substring(i + 1);
@@ -171,6 +173,14 @@ public record CommandLine<S>(
                 }
                 set(flag, "true");
             }
+        }
+
+        /// An argument that does not look like a flag may be a value, such as a private key, which must not be logged.
+        private UsageException notAFlag(String argument, String message) {
+            return new UsageException(
+                    takesValue && !argument.matches("-[a-zA-Z]|--[a-z-]+(=.*)?")
+                            ? "unknown flag; put -- before a key or value that starts with -"
+                            : message);
         }
 
         private String nextValue(String missingMessage) throws UsageException {
