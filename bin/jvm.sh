@@ -234,10 +234,14 @@ add_backup_jars() {
   esac
 }
 
-# Adds a small young generation to `jvm` if the arguments $@ may be a command that streams a file. Its garbage would
+# Adds a small young generation to `jvm` if the arguments $@ may be those of `export`, `history` or `space`
+# with a file. Its garbage would
 # otherwise fill a young generation that is sized by the machine's memory.
 limit_garbage() {
-  case " $* " in *' --from '* | *' --from='*) jvm+=(-Xmn4m) ;; esac
+  case " $* " in
+    *' backup '*) ;;
+    *' --from '* | *' --from='*) jvm+=(-Xmn4m) ;;
+  esac
 }
 
 # Does for the JVM what Go's runtime does or tolerates.
