@@ -234,9 +234,8 @@ add_backup_jars() {
   esac
 }
 
-# Adds a small young generation to `jvm` if the arguments $@ may be those of `export`, `history` or `space`
-# with a file. Its garbage would
-# otherwise fill a young generation that is sized by the machine's memory.
+# Adds a small young generation to `jvm` if the arguments $@ may be those of `export`, `history` or `space` with a file.
+# Their garbage would otherwise fill a young generation that is sized by the machine's memory.
 limit_garbage() {
   case " $* " in
     *' backup '*) ;;

@@ -1,6 +1,5 @@
 package dev.cetera.text;
 
-import java.util.regex.Pattern;
 import com.google.common.io.CharStreams;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -9,6 +8,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
 
 /// Turns the bytes of a text file into text. A byte order mark selects the encoding and is removed; a file without
@@ -35,8 +35,8 @@ public final class TextFiles {
     }
 
     /// Decodes a format whose content is ASCII, such as PEM. [#decode] does not do for it: Go's programs read it as
-    /// bytes, so its comments may be in any encoding, and users join its files, so one may be UTF-16 only in part. A
-    /// mark at the start would then hide the later CAs or revocations.
+    /// bytes, so its comments may be in any encoding, and users join its files, so one may be UTF-16 only in
+    /// part. A mark at the start would then hide the later CAs or revocations.
     public static String decodeAsciiFormat(byte[] content) {
         var bytes = new String(content, StandardCharsets.ISO_8859_1).replace(WIDE_NO_BREAK_SPACE, " ");
         var narrow = WIDE_BYTES.matcher(bytes).replaceAll("").getBytes(StandardCharsets.ISO_8859_1);

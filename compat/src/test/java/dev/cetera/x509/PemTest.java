@@ -1,12 +1,12 @@
 package dev.cetera.x509;
 
-import static java.nio.charset.StandardCharsets.UTF_16BE;
-import java.io.ByteArrayOutputStream;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -75,7 +75,10 @@ class PemTest {
                 var text = "# Autorité 证书\n" + block(type) + "\n".repeat(random.nextInt(2));
                 file.writeBytes(((charset.equals(UTF_8) ? "" : "\uFEFF") + text).getBytes(charset));
             }
-            assertThat(Pem.blocks(file.toByteArray())).as("seed %d", seed).map(Pem::type).containsExactly("A", "B", "C");
+            assertThat(Pem.blocks(file.toByteArray()))
+                    .as("seed %d", seed)
+                    .map(Pem::type)
+                    .containsExactly("A", "B", "C");
         }
     }
 

@@ -46,7 +46,9 @@ class CtlTest {
     @Test
     void aValueThatStartsWithADashIsNotEchoed() {
         for (var value : new String[] {"-s3cret", "-----BEGIN s3cret", "-- s3cret"}) {
-            assertThat(runCtl("put", "k", value).err()).contains("put -- before").doesNotContain("3cret");
+            assertThat(runCtl("put", "k", value).err())
+                    .contains("put -- before")
+                    .doesNotContain("3cret");
         }
         assertThat(runCtl("put", "k", "v", "--leas=1").err()).contains("unknown flag: --leas");
     }

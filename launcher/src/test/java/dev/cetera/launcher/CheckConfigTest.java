@@ -174,7 +174,14 @@ final class CheckConfigTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"data-dir, true", "data-dir, false", "wal-dir, false", "audit-log-path, false", "log-outputs, false", "log-outputs, true"})
+    @CsvSource({
+        "data-dir, true",
+        "data-dir, false",
+        "wal-dir, false",
+        "audit-log-path, false",
+        "log-outputs, false",
+        "log-outputs, true"
+    })
     void pathWithQuotesIsNotCreated(String flag, boolean checkOnly) {
         var args = flags("FILES --check-config=" + checkOnly);
         args.add("--" + flag + "=" + untouched.resolve("\"path\""));

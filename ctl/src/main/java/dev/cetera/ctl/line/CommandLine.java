@@ -62,7 +62,10 @@ public record CommandLine<S>(
     public static <S> CommandLine<S> flags(Command<S> command, List<String> line) throws UsageException {
         var knownFlags = new ArrayList<>(command.allFlags());
         knownFlags.add(HELP);
-        var reader = new Reader(new Flags(knownFlags, command.fixedFlags()), line, command.name().equals("put"));
+        var reader = new Reader(
+                new Flags(knownFlags, command.fixedFlags()),
+                line,
+                command.name().equals("put"));
         reader.read();
         var action = reader.flags.isTrue(HELP.name()) ? Action.HELP : Action.RUN;
         int argsBefore = reader.separatorIndex < 0 ? reader.args.size() : reader.separatorIndex;
@@ -158,8 +161,10 @@ public record CommandLine<S>(
                 char letter = argument.charAt(i);
                 var flag = flags.byShorthand(letter);
                 if (flag == null) {
-                    throw notAFlag(argument, "unknown shorthand flag: '" + letter + "' in " + argument.charAt(0)
-                            + argument.substring(i));
+                    throw notAFlag(
+                            argument,
+                            "unknown shorthand flag: '" + letter + "' in " + argument.charAt(0)
+                                    + argument.substring(i));
                 }
                 var remaining = argument.substring(i + 1);
                 if (remaining.startsWith("=")) {
