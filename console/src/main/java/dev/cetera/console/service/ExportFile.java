@@ -13,7 +13,9 @@ import org.jspecify.annotations.Nullable;
 /// @param prefix the prefix of all keys; empty if the file names none
 /// @param omitted null if the file does not say what it lacks
 /// @param isUndo whether this is the undo file of an import, whose entries are not held here
-public record ExportFile(Key prefix, @Nullable Set<Omission> omitted, List<Entry> entries, boolean isUndo) {
+/// @param cluster the hexadecimal ID of the cluster to which an undo file belongs; empty if the file names none
+public record ExportFile(
+        Key prefix, @Nullable Set<Omission> omitted, List<Entry> entries, boolean isUndo, String cluster) {
     /// The size limit of an import, and of the console's export.
     public static final int MAX_BYTES = 16 << 20;
 
@@ -26,7 +28,7 @@ public record ExportFile(Key prefix, @Nullable Set<Omission> omitted, List<Entry
 
     /// Parses and validates a whole file, and refuses an undo file.
     public static ExportFile parse(byte[] content) {
-        return ExportReader.read(content, (_, _) -> {
+        return ExportReader.read(content, (_, _, _) -> {
             throw new ConsoleException(Reason.BAD_REQUEST, "this is an undo file; apply it with ceteractl import");
         });
     }
@@ -44,7 +46,7 @@ public record ExportFile(Key prefix, @Nullable Set<Omission> omitted, List<Entry
         var moved = entries.stream()
                 .map(entry -> new Entry(target.plus(entry.key().without(prefix.length())), entry.value()))
                 .toList();
-        return new ExportFile(target, omitted, moved, isUndo);
+        return new ExportFile(target, omitted, moved, isUndo, cluster);
     }
 
     /// Names an entry for an error message.

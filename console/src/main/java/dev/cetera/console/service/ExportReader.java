@@ -41,7 +41,8 @@ public final class ExportReader {
         /// Receives an entry, before the file is known to be valid.
         ///
         /// @param value null for a key that is absent
-        void accept(Key key, @Nullable Value value) throws IOException;
+        /// @param imported the fingerprint of the state that the import gave the key, or empty
+        void accept(Key key, @Nullable Value value, String imported) throws IOException;
     }
 
     private final JsonReader reader;
@@ -51,6 +52,7 @@ public final class ExportReader {
     private final Set<String> seenFields = new HashSet<>();
     private final Map<String, byte[]> fields = new HashMap<>();
     private @Nullable Set<Omission> omitted;
+    private String cluster = "";
 
     /// The first and the last key of an undo file.
     private final List<Key> undoBounds = new ArrayList<>();
@@ -100,7 +102,7 @@ public final class ExportReader {
             throw invalid(isUndo ? "the file has both \"entries\" and \"undo\"" : "the file has no \"entries\"");
         }
         var prefix = Key.of(fields.getOrDefault("prefix", new byte[0]));
-        var file = new ExportFile(prefix, omitted, List.copyOf(entries), isUndo);
+        var file = new ExportFile(prefix, omitted, List.copyOf(entries), isUndo, cluster);
         checkKeys(file);
         return file;
     }
@@ -114,6 +116,7 @@ public final class ExportReader {
                 expect(JsonToken.NUMBER, "\"revision\" must be a number");
                 reader.skipValue();
             }
+            case "cluster" -> cluster = readText("\"cluster\"");
             case "omitted" -> omitted = readOmissions();
             case "entries" -> readEntries();
             case "undo" -> readUndo();
@@ -153,9 +156,9 @@ public final class ExportReader {
                         Reason.TOO_LARGE, "the file has more than " + ExportFile.MAX_KEYS + " entries");
             }
             var location = "entry " + (entries.size() + 1);
-            readEntry(location, (key, value) -> {
-                if (value == null) {
-                    throw invalid(location + " is marked as absent, which only an undo file may do");
+            readEntry(location, (key, value, imported) -> {
+                if (value == null || !imported.isEmpty()) {
+                    throw invalid(location + " has a field that only an undo file may have");
                 }
                 entries.add(new Entry(key, value));
             });
@@ -168,7 +171,7 @@ public final class ExportReader {
         reader.beginArray();
         for (long number = 1; reader.hasNext(); number++) {
             var location = "entry " + number;
-            readEntry(location, (key, value) -> {
+            readEntry(location, (key, value, imported) -> {
                 if (!undoBounds.isEmpty() && undoBounds.getLast().compareTo(key) >= 0) {
                     throw invalid(location + " (" + ExportFile.quote(key) + ") is repeated or not in key order");
                 }
@@ -176,7 +179,7 @@ public final class ExportReader {
                     undoBounds.removeLast();
                 }
                 undoBounds.add(key);
-                undoVisitor.accept(key, value);
+                undoVisitor.accept(key, value, imported);
             });
         }
         reader.endArray();
@@ -185,6 +188,7 @@ public final class ExportReader {
     private void readEntry(String location, UndoVisitor receiver) throws IOException {
         var entry = new HashMap<String, byte[]>();
         boolean isAbsent = false;
+        var imported = "";
         expect(JsonToken.BEGIN_OBJECT, location + " must be an object");
         reader.beginObject();
         while (reader.hasNext()) {
@@ -192,6 +196,8 @@ public final class ExportReader {
             if (name.equals("absent")) {
                 expect(JsonToken.BOOLEAN, "\"absent\" of " + location + " must be true");
                 isAbsent = reader.nextBoolean();
+            } else if (name.equals("imported")) {
+                imported = readText("\"imported\" of " + location);
             } else {
                 readBytes(name, List.of("key", "value"), entry, location);
             }
@@ -205,7 +211,7 @@ public final class ExportReader {
         if (isAbsent == (value != null)) {
             throw invalid(location + (isAbsent ? " has a value and is marked as absent" : " has no value"));
         }
-        receiver.accept(Key.of(key), value == null ? null : Value.of(value));
+        receiver.accept(Key.of(key), value == null ? null : Value.of(value), imported);
     }
 
     /// Reads a text or Base64 field into `target`, under its name without the suffix.
@@ -220,8 +226,7 @@ public final class ExportReader {
             throw invalid(location + " has more than one " + field);
         }
         var subject = "\"" + name + "\" of " + location;
-        expect(JsonToken.STRING, subject + " must be a string");
-        var text = reader.nextString();
+        var text = readText(subject);
         try {
             target.put(
                     field,
@@ -231,6 +236,11 @@ public final class ExportReader {
         } catch (IllegalArgumentException e) {
             throw invalid(subject + " is not Base64");
         }
+    }
+
+    private String readText(String subject) throws IOException {
+        expect(JsonToken.STRING, subject + " must be a string");
+        return reader.nextString();
     }
 
     private void checkKeys(ExportFile file) {

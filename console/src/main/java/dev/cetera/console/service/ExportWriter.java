@@ -50,29 +50,40 @@ public final class ExportWriter {
         return new ExportWriter(out, prefix, omitted, header);
     }
 
-    /// Starts an undo file, which lists keys in their order, each with its earlier value or as absent.
-    public static ExportWriter ofUndo(OutputStream out, Key prefix) {
-        return new ExportWriter(out, prefix, Set.of(), ",\n  \"undo\": [");
+    /// Starts an undo file, which lists keys in their order.
+    public static ExportWriter ofUndo(OutputStream out, Key prefix, String cluster) {
+        return new ExportWriter(out, prefix, Set.of(), ",\n  \"cluster\": \"" + cluster + "\",\n  \"undo\": [");
     }
 
-    /// Writes an entry, or counts it as omitted.
-    ///
-    /// @param value null for a key that is absent
-    public void add(Key key, byte @Nullable [] value, long lease) throws IOException {
+    /// Writes an entry of an export, or counts it as omitted.
+    public void add(Key key, byte[] value, long lease) throws IOException {
         if (omitted.contains(Omission.SECRETS) && Values.isSecret(key)) {
             omittedSecrets++;
         } else if (omitted.contains(Omission.LEASED) && lease != 0) {
             omittedLeased++;
         } else {
-            if (keys == 0) {
-                writeHeader();
-            }
-            write(keys++ == 0 ? "\n    {" : ",\n    {");
-            write(field("key", key.bytes()));
-            write(", ");
-            write(value == null ? "\"absent\": true".getBytes(UTF_8) : field("value", value));
-            write("}");
+            writeEntry(key, field("value", value), "}");
         }
+    }
+
+    /// Writes an entry of an undo file.
+    ///
+    /// @param value the earlier value; null if the key was absent
+    /// @param imported the fingerprint of the state that the import gives the key
+    public void addUndo(Key key, byte @Nullable [] value, String imported) throws IOException {
+        var state = value == null ? "\"absent\": true".getBytes(UTF_8) : field("value", value);
+        writeEntry(key, state, ", \"imported\": \"" + imported + "\"}");
+    }
+
+    private void writeEntry(Key key, byte[] state, String end) throws IOException {
+        if (keys == 0) {
+            writeHeader();
+        }
+        write(keys++ == 0 ? "\n    {" : ",\n    {");
+        write(field("key", key.bytes()));
+        write(", ");
+        write(state);
+        write(end);
     }
 
     /// Completes the file, and flushes it.

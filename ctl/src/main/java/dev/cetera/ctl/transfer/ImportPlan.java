@@ -39,6 +39,7 @@ public final class ImportPlan implements Closeable {
     private long leased;
     private long kept;
     private @Nullable ByteString leasedConflict;
+    private @Nullable ByteString laterWrite;
 
     private ImportPlan(KeyFile file, Extra extra, long revision, Path scratch) {
         this.file = file;
@@ -71,7 +72,7 @@ public final class ImportPlan implements Closeable {
                 return;
             }
             if (isKnownAbsent.test(entry.key())) {
-                add(entry);
+                add(new Change(entry.key(), null, entry.after(), 0), entry);
             } else {
                 kept++;
             }
@@ -98,11 +99,15 @@ public final class ImportPlan implements Closeable {
         } else if (entry == null && (extra == Extra.KEEP || !file.wouldInclude(key))) {
             kept++;
         } else if (!existing.getValue().equals(wanted)) {
-            add(new Change(key, existing.getValue(), wanted, existing.getModRevision()));
+            add(new Change(key, existing.getValue(), wanted, existing.getModRevision()), entry);
         }
     }
 
-    private void add(Change change) throws IOException {
+    private void add(Change change, @Nullable Change entry) throws IOException {
+        var imported = entry == null ? null : entry.before();
+        if (imported != null && laterWrite == null && !UndoFile.isState(imported, change.before())) {
+            laterWrite = change.key();
+        }
         changes.add(change);
         counts.merge(change.action(), 1L, Long::sum);
         newBytes += change.key().size()
@@ -151,6 +156,11 @@ public final class ImportPlan implements Closeable {
     /// Returns the first key with a lease to which the file gives another state.
     public Optional<ByteString> leasedConflict() {
         return Optional.ofNullable(leasedConflict);
+    }
+
+    /// Returns the first key that an undo file would change although it is not as the import has left it.
+    public Optional<ByteString> laterWrite() {
+        return Optional.ofNullable(laterWrite);
     }
 
     /// Returns the first key that lacks the state that the file gives it.

@@ -32,6 +32,10 @@ public final class ImportTransaction {
         return plan.size() <= MAX_CHANGES && plan.newBytes() <= MAX_BYTES;
     }
 
+    static boolean isNested(ImportPlan plan) {
+        return plan.size() > MAX_FLAT_CHANGES;
+    }
+
     /// Returns the transaction, which fails if the plan's keys were written meanwhile.
     ///
     /// @param revision the last one at which the plan is known to hold
@@ -39,7 +43,7 @@ public final class ImportTransaction {
         var steps = new ArrayList<Step>();
         plan.changes().forEach(change -> steps.add(change.toStep()));
         var txn = TxnRequest.newBuilder();
-        if (steps.size() <= MAX_FLAT_CHANGES) {
+        if (!isNested(plan)) {
             steps.forEach(step -> txn.addCompare(step.comparison()).addSuccess(step.operation()));
             return txn.build();
         }

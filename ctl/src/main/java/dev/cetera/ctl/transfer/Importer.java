@@ -31,6 +31,9 @@ public final class Importer {
     /// @param problem why the keys may still not be those of the file
     public record Written(long revision, Optional<String> problem) implements Outcome {}
 
+    /// The keys are those of the file at a revision, through an attempt whose response was lost, or another client.
+    public record Found(long revision) implements Outcome {}
+
     /// Nothing was written, and nothing will be.
     public record Refused(String cause) implements Outcome {}
 
@@ -65,12 +68,18 @@ public final class Importer {
     public Outcome writeAtomically() throws IOException {
         long plannedRevision = plan.revision();
         var cause = "";
+        // Older etcd releases check neither permissions nor the quota in a nested transaction.
+        var refusal = ImportTransaction.isNested(plan) ? trial(true) : Optional.<String>empty();
+        if (refusal.isPresent()) {
+            return new Refused(refusal.get());
+        }
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             boolean isFinal = false;
             try {
                 var response = cluster.commitOnce(ImportTransaction.of(plan, prefix, plannedRevision));
                 if (response.getSucceeded()) {
-                    return verify(response.getHeader().getRevision());
+                    long revision = response.getHeader().getRevision();
+                    return verify(revision, ImportTransaction.isNested(plan) && revision - 1 > plannedRevision);
                 }
                 cause = "";
             } catch (RpcException e) {
@@ -85,7 +94,7 @@ public final class Importer {
             boolean mayBeApplied = isInDoubt || cause.equals(Refusal.NO_SPACE.text());
             try (var current = planner.at(cluster.revision())) {
                 if (current.firstDifference().isEmpty()) {
-                    return new Written(current.revision(), Optional.empty());
+                    return new Found(current.revision());
                 }
                 var written = plan.firstDifference(current);
                 if (written.isPresent()) {
@@ -111,26 +120,15 @@ public final class Importer {
     }
 
     /// Writes the plan in transactions that each compare their keys. Deletes come last, and only if all puts are done.
-    /// First each batch is sent with a comparison that fails, so that the cluster checks its size and permissions.
     ///
     /// @param wereStored whether the values come from this cluster, so that one fits into a put at least
     public Outcome writeInBatches(boolean wereStored, Progress progress) throws IOException {
+        var refusal = trial(wereStored);
+        if (refusal.isPresent()) {
+            return new Refused(refusal.get());
+        }
         var obstacles = new ArrayList<String>();
-        var trial = Reverter.trial(cluster, (step, obstacle) -> {
-            if (!wereStored) {
-                note(obstacles, step, obstacle);
-            }
-        });
         var batches = new Reverter(cluster, (step, obstacle) -> note(obstacles, step, obstacle));
-        try {
-            plan.changes().forEach(change -> trial.add(change.toStep()));
-            trial.flush();
-        } catch (RpcException e) {
-            obstacles.add(String.valueOf(e.getMessage()));
-        }
-        if (!obstacles.isEmpty()) {
-            return new Refused(obstacles.getFirst());
-        }
         try {
             for (boolean deletes : List.of(false, true)) {
                 plan.changes().forEach(change -> {
@@ -142,11 +140,28 @@ public final class Importer {
                 batches.flush();
             }
             return obstacles.isEmpty()
-                    ? verify(cluster.revision())
+                    ? verify(cluster.revision(), false)
                     : new Partial(obstacles.getFirst(), batches.reverted());
         } catch (RpcException e) {
             return new Partial(String.valueOf(e.getMessage()), batches.reverted());
         }
+    }
+
+    /// Sends each batch with a comparison that fails, so that the cluster checks it, and returns its first objection.
+    private Optional<String> trial(boolean ignoresSize) throws IOException {
+        var obstacles = new ArrayList<String>();
+        var trial = Reverter.trial(cluster, (step, obstacle) -> {
+            if (!ignoresSize) {
+                note(obstacles, step, obstacle);
+            }
+        });
+        try {
+            plan.changes().forEach(change -> trial.add(change.toStep()));
+            trial.flush();
+        } catch (RpcException e) {
+            obstacles.add(String.valueOf(e.getMessage()));
+        }
+        return obstacles.stream().findFirst();
     }
 
     private static void note(List<String> obstacles, Step step, Reverter.Obstacle obstacle) {
@@ -160,8 +175,18 @@ public final class Importer {
     }
 
     /// The comparisons miss writes to keys outside the plan, and that of a range also deletes.
-    private Written verify(long revision) {
+    ///
+    /// @param mayMissDeletes whether to read the keys also just before the revision
+    private Written verify(long revision, boolean mayMissDeletes) {
         try (var remainder = planner.at(revision)) {
+            if (mayMissDeletes && remainder.firstDifference().isEmpty()) {
+                try (var replaced = planner.at(revision - 1)) {
+                    return new Written(
+                            revision,
+                            plan.firstDifference(replaced)
+                                    .map(key -> "another client deleted " + GoStrconv.quote(key) + " just before it"));
+                }
+            }
             return new Written(
                     revision,
                     remainder.firstDifference().map(key -> conflict(key) + ", so the keys differ from the file"));

@@ -187,14 +187,19 @@ class ImportPromisesTest {
             var state = bench.keys(PREFIX);
             if (result.code() == 0) {
                 assertThat(state).isEqualTo(wanted);
+                assertThat(deletes && isLate && before.containsKey(victim) && wanted.containsKey(victim))
+                        .as("a delete is undone in silence")
+                        .isFalse();
                 if (!deletes) {
                     assertThat(bench.rollBack(result, "").code()).isZero();
                     assertThat(bench.keys(PREFIX)).as("no write is lost").containsEntry(victim, Value.of("theirs"));
                 }
             } else {
-                boolean isWritten = result.err().contains("the import is written, but another client wrote");
+                boolean isWritten = result.err().contains("the import is written, but another client");
                 var expected = new TreeMap<>(isWritten ? wanted : before);
-                expected.compute(victim, (_, _) -> deletes ? null : Value.of("theirs"));
+                if (!result.err().contains("just before it")) {
+                    expected.compute(victim, (_, _) -> deletes ? null : Value.of("theirs"));
+                }
                 assertThat(state).as("%s", result).isEqualTo(expected);
                 assertThat(Files.exists(bench.file(undo))).isEqualTo(isWritten);
             }
@@ -248,6 +253,30 @@ class ImportPromisesTest {
         assertThat(bench.revision()).isEqualTo(revision + 1);
         assertThat(bench.rollBack(result, "").code()).isZero();
         assertThat(bench.keys(PREFIX)).isEqualTo(before);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2100, ' --batches'", "3, ''"})
+    void aRepeatedCommandFindsTheDefaultUndoFileOfAnUnfinishedImport(int keys, String flags) {
+        var before = Workbench.numbered(PREFIX, 2, "old");
+        prepare(before, Workbench.numbered(PREFIX, keys, "new"));
+        var isCutOff = new AtomicBoolean();
+        relay.atEachStep(step -> {
+            if (isCutOff.get() || step.isAfterTxn()) {
+                isCutOff.set(true);
+                throw Status.INTERNAL.asRuntimeException();
+            }
+        });
+        var command = "import @wanted.json --prefix /p/ --yes" + flags;
+        assertThat(runRelayed(command).code()).isOne();
+        assertThat(bench.keys(PREFIX)).isNotEqualTo(before);
+
+        var repeated = bench.succeed(command);
+
+        var report = flags.isEmpty() ? repeated.err() : repeated.out();
+        assertThat(bench.rollBack(new Result(0, report, ""), "").code()).isZero();
+        assertThat(bench.keys(PREFIX)).isEqualTo(before);
+        assertThat(bench.succeed(command).err()).doesNotContain("earlier", "unfinished");
     }
 
     @Test

@@ -24,11 +24,16 @@ final class SteppedKv extends KVGrpc.KVImplBase implements AutoCloseable {
     /// A moment in a command's run. Steps are numbered from 0, and a request reaches the member after an even one.
     record Step(int number, Object request) {
         boolean isBeforeTxn() {
-            return request instanceof TxnRequest && number % 2 == 0;
+            return isWrite() && number % 2 == 0;
         }
 
         boolean isAfterTxn() {
-            return request instanceof TxnRequest && number % 2 == 1;
+            return isWrite() && number % 2 == 1;
+        }
+
+        /// The comparisons of a trial cannot succeed.
+        private boolean isWrite() {
+            return request instanceof TxnRequest txn && txn.getCompare(0).getModRevision() >= 0;
         }
     }
 

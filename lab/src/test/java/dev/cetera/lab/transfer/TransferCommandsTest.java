@@ -1,5 +1,6 @@
 package dev.cetera.lab.transfer;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,6 +9,8 @@ import com.google.gson.JsonParser;
 import dev.cetera.client.Key;
 import dev.cetera.client.Value;
 import dev.cetera.lab.console.LocalMember;
+import dev.cetera.lab.interop.CommandLines;
+import dev.cetera.lab.interop.CommandLines.Line;
 import dev.cetera.testkit.TestScope;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -258,6 +261,54 @@ class TransferCommandsTest {
         assertThat(bench.rollBack(imported, " --dry-run").code()).isZero();
         bench.put("/app/a", "later");
         assertThat(bench.rollBack(imported, "").err()).contains("\"/app/a\" was written after");
+    }
+
+    @Test
+    void anUndoFileOverwritesLaterWritesAndOtherClustersOnlyByForce() throws Exception {
+        bench.set("/", Map.of(Key.of("/app/a"), Value.of("old")));
+        bench.succeed(IMPORT + " --batches --undo-file @guarded.json");
+        var rollback = "import @guarded.json --prefix /app/ --yes";
+        var text = Files.readString(bench.file("guarded.json"));
+        bench.write("foreign.json", text.replaceAll("\"cluster\": \"\\w+", "\"cluster\": \"1"));
+        bench.refuse("import @foreign.json --prefix /app/ --yes", 3, "the undo file is of cluster \"1\"");
+        bench.succeed("import @foreign.json --prefix /app/ --force --dry-run");
+
+        bench.client().kv().delete("/app/a");
+        bench.client().kv().compact(bench.revision());
+        bench.refuse(rollback, 1, "\"/app/a\" was written after the import");
+        bench.put("/app/a", "old");
+        bench.put("/app/b", "precious");
+        bench.refuse(rollback, 1, "\"/app/b\" was written after the import");
+        bench.write("other.json", "{\"entries\": [{\"key\": \"/app/a\", \"value\": \"3\"}]}");
+        bench.refuse(
+                "import @other.json --prefix /app/ --yes --batches --undo-file @guarded.json", 1, "never overwritten");
+
+        bench.succeed(rollback + " --force");
+        assertThat(bench.keys("/")).isEqualTo(Map.of(Key.of("/app/a"), Value.of("old")));
+    }
+
+    @Test
+    void theRollbackNamesEndpointsThatCameFromAVariable() {
+        var line = Line.of("import " + bench.file("app.json") + " --prefix /é/ --move --yes --command-timeout=1m");
+        var variables = Map.of(
+                "ETCDCTL_ENDPOINTS", bench.endpoint(), "HOME", bench.directory().toString());
+
+        var result = new CommandLines("", bench.directory()).ceteractl(variables, line);
+
+        assertThat(new String(result.out().getBytes(ISO_8859_1), UTF_8))
+                .contains("--prefix='/é/'", "--endpoints=" + bench.endpoint());
+    }
+
+    @Test
+    void aDiffHidesMovedSecretsAndListsNoDeleteThatAnImportCannotMake() throws Exception {
+        bench.put("/app/secrets/s", "swordfish");
+        bench.succeed("export --prefix /app/secrets/ --secrets --output @secrets.json");
+        var moved = "diff @secrets.json --move --prefix /stage/";
+        assertThat(bench.run(moved).out()).contains("/stage/s").doesNotContain("swordfish");
+        assertThat(bench.run(moved + " --secrets").out()).contains("swordfish");
+
+        bench.write("typed.json", "{\"entries\": [{\"key\": \"/app/a\", \"value\": \"1\"}]}");
+        bench.succeed("diff @typed.json");
     }
 
     @Test

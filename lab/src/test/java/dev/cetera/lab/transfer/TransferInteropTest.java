@@ -45,6 +45,10 @@ class TransferInteropTest {
                         "role grant-permission app readwrite /p/ --prefix",
                         "user add app:secret",
                         "user grant-role app app",
+                        "role add viewer",
+                        "role grant-permission viewer read /p/ --prefix",
+                        "user add viewer:secret",
+                        "user grant-role viewer viewer",
                         "export --prefix /p/ --output @before.json",
                         "auth enable")
                 .forEach(bench::succeed);
@@ -52,6 +56,7 @@ class TransferInteropTest {
 
         for (var name : List.of("small.json", "large.json")) {
             assertThat(bench.run("diff @" + name + user).code()).isEqualTo(10);
+            bench.refuse("import @" + name + " --prefix /p/ --yes --user=viewer:secret", 1, "permission denied");
             var imported = bench.succeed("import @" + name + " --prefix /p/ --prune --yes" + user);
             var revisions = imported.out()
                     .lines()

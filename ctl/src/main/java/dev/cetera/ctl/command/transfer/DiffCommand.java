@@ -1,7 +1,6 @@
 package dev.cetera.ctl.command.transfer;
 
 import com.google.gson.JsonObject;
-import dev.cetera.console.service.Omission;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
@@ -19,29 +18,32 @@ final class DiffCommand {
         int files = session.args().size();
         session.require(files == 1 || files == 2, "diff expects one or two arguments: export files");
         var _ = Prefix.printsJson(session);
-        try (var file = read(session, files - 1);
-                var plan = files == 1 ? compareWithCluster(session, file) : compareWithFirstFile(session, file)) {
-            var base = files == 1 ? "the cluster at revision " + plan.revision() : GoStrconv.quote(session.arg(0));
-            print(session, plan, "From " + base + " to " + GoStrconv.quote(session.arg(files - 1)));
+        try (var first = files == 1 ? null : FileArgument.read(session, 0);
+                var file = FileArgument.read(session, files - 1);
+                var plan = first == null ? compareWithCluster(session, file) : compareFiles(session, first, file)) {
+            var base = first == null ? "the cluster at revision " + plan.revision() : GoStrconv.quote(session.arg(0));
+            var values = PlanPrinter.Values.ALL_BUT_SECRETS;
+            if (session.flags().isTrue("secrets")) {
+                values = PlanPrinter.Values.ALL;
+            } else if (file.hasMovedSecrets() || (first != null && first.hasMovedSecrets())) {
+                session.warn("Warning: --move renames Secrets, so values are shown only with --secrets");
+                values = PlanPrinter.Values.NONE;
+            }
+            print(
+                    new PlanPrinter(session, values),
+                    plan,
+                    "From " + base + " to " + GoStrconv.quote(session.arg(files - 1)));
             if (plan.size() > 0) {
                 throw CommandException.alreadyReported(ExitCode.DIFFERENT);
             }
         }
     }
 
-    private static KeyFile read(Session session, int index) throws CommandException, IOException {
-        var file = FileArgument.read(session, index);
-        var omitted = file.content().omitted();
-        if (omitted != null && omitted.contains(Omission.UNREADABLE)) {
-            session.warn("Warning: " + session.arg(index) + " lacks the keys that its user could not read");
-        }
-        return file;
-    }
-
     private static ImportPlan compareWithCluster(Session session, KeyFile file) throws CommandException, IOException {
         var live = Prefix.connect(session, file.prefix());
         try {
-            var plan = live.plan(file, ImportPlan.Extra.PRUNE, live.cluster().revision());
+            var extra = file.reasonNotToPrune().isEmpty() ? ImportPlan.Extra.PRUNE : ImportPlan.Extra.KEEP;
+            var plan = live.plan(file, extra, live.cluster().revision());
             plan.leasedConflict()
                     .ifPresent(key -> session.warn("Warning: " + GoStrconv.quote(key)
                             + " has a lease and differs from the file, so an import would be refused"));
@@ -51,26 +53,23 @@ final class DiffCommand {
         }
     }
 
-    private static ImportPlan compareWithFirstFile(Session session, KeyFile file) throws CommandException, IOException {
-        try (var base = read(session, 0)) {
-            if (base.content().isUndo()) {
-                throw new CommandException(
-                        ExitCode.INVALID_INPUT, session.arg(0) + " is an undo file, which can only be the last file");
-            }
-            if (!base.prefix().equals(file.prefix())) {
-                throw new CommandException(
-                        ExitCode.INVALID_INPUT,
-                        "the files have the prefixes " + GoStrconv.quote(base.prefix()) + " and "
-                                + GoStrconv.quote(file.prefix()) + "; --prefix with --move gives them the same");
-            }
-            return ImportPlan.between(base, file, session.terminal().temporaryDirectory());
+    private static ImportPlan compareFiles(Session session, KeyFile base, KeyFile file)
+            throws CommandException, IOException {
+        if (base.content().isUndo()) {
+            throw new CommandException(
+                    ExitCode.INVALID_INPUT, session.arg(0) + " is an undo file, which can only be the last file");
         }
+        if (!base.prefix().equals(file.prefix())) {
+            throw new CommandException(
+                    ExitCode.INVALID_INPUT,
+                    "the files have the prefixes " + GoStrconv.quote(base.prefix()) + " and "
+                            + GoStrconv.quote(file.prefix()) + "; --prefix with --move gives them the same");
+        }
+        return ImportPlan.between(base, file, session.terminal().temporaryDirectory());
     }
 
-    private static void print(Session session, ImportPlan plan, String sides) throws CommandException, IOException {
-        var printer = new PlanPrinter(
-                session,
-                session.flags().isTrue("secrets") ? PlanPrinter.Values.ALL : PlanPrinter.Values.ALL_BUT_SECRETS);
+    private static void print(PlanPrinter printer, ImportPlan plan, String sides) throws CommandException, IOException {
+        var session = printer.session();
         if (Prefix.printsJson(session)) {
             var result = new JsonObject();
             if (plan.revision() != 0) {

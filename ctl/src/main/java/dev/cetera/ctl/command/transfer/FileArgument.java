@@ -60,7 +60,7 @@ final class FileArgument {
                 throw invalid(file.describe(i) + " is outside --prefix " + quote(prefix));
             }
         }
-        return new ExportFile(prefix, file.omitted(), file.entries(), file.isUndo());
+        return new ExportFile(prefix, file.omitted(), file.entries(), file.isUndo(), file.cluster());
     }
 
     static boolean endsWithSlash(Key prefix) {

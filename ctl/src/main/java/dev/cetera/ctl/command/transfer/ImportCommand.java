@@ -5,7 +5,6 @@ import static dev.cetera.ctl.command.storage.BackupVerify.pluralize;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
-import dev.cetera.console.service.Omission;
 import dev.cetera.ctl.backup.revert.Step;
 import dev.cetera.ctl.command.storage.PlanPrompt;
 import dev.cetera.ctl.line.Flags;
@@ -70,20 +69,14 @@ final class ImportCommand {
     }
 
     private static void requirePrunable(Session session, KeyFile file) throws CommandException {
-        var omitted = file.content().omitted();
-        String reason;
-        if (file.content().isUndo()) {
-            reason = "is an undo file, which lists the keys to delete itself";
-        } else if (omitted == null) {
-            reason = "has no \"omitted\" field, which says what an export left out; export the prefix again";
-        } else if (omitted.contains(Omission.UNREADABLE)) {
-            reason = "lacks the keys that its user could not read";
-        } else if (file.entries().isEmpty() && !session.flags().isTrue("allow-empty")) {
-            reason = "has no key; --allow-empty deletes all keys of the prefix";
-        } else {
-            return;
+        var reason = file.reasonNotToPrune();
+        if (reason.isEmpty() && file.entries().isEmpty() && !session.flags().isTrue("allow-empty")) {
+            reason = Optional.of("has no key; --allow-empty deletes all keys of the prefix");
         }
-        throw new CommandException(ExitCode.INVALID_INPUT, "cannot prune, because " + session.arg(0) + " " + reason);
+        if (reason.isPresent()) {
+            throw new CommandException(
+                    ExitCode.INVALID_INPUT, "cannot prune, because " + session.arg(0) + " " + reason.get());
+        }
     }
 
     private ImportPlan plan(long revision) throws IOException {
@@ -91,6 +84,14 @@ final class ImportCommand {
     }
 
     private void planAndWrite() throws CommandException, IOException {
+        var cluster = Long.toHexString(live.cluster().clusterId());
+        var owner = file.content().cluster();
+        if (!owner.isEmpty() && !owner.equals(cluster) && !flags.isTrue("force")) {
+            throw new CommandException(
+                    ExitCode.INVALID_INPUT,
+                    "the undo file is of cluster " + GoStrconv.quote(owner) + ", and the endpoints belong to cluster "
+                            + GoStrconv.quote(cluster) + "; after a restore, add --force and omit --unchanged-since");
+        }
         try (var plan = plan(live.cluster().revision())) {
             if (!printsJson) {
                 printer.printChanges(plan);
@@ -100,9 +101,12 @@ final class ImportCommand {
             check(plan);
             if (plan.size() == 0 || flags.isTrue("dry-run")) {
                 printJson(plan, plan.revision(), new JsonObject());
+                if (!flags.isTrue("dry-run")) {
+                    Rollback.reportEarlier(session, plan, file.prefix(), cluster);
+                }
                 return;
             }
-            var rollback = Rollback.prepare(session, plan, file.prefix());
+            var rollback = Rollback.prepare(session, plan, file.prefix(), cluster);
             PlanPrompt.confirm(session, "Apply these changes?");
             if (flags.isTrue("yes")) {
                 write(plan, rollback);
@@ -119,6 +123,12 @@ final class ImportCommand {
         refuseIf(plan.leasedConflict()
                 .map(key -> GoStrconv.quote(key) + " has a lease, so it belongs to a running process; remove it from"
                         + " the file, or delete the key"));
+        if (!flags.isTrue("force") && plan.laterWrite().isPresent()) {
+            throw new CommandException(
+                    ExitCode.ERROR,
+                    GoStrconv.quote(plan.laterWrite().get()) + " was written after the import" + NOTHING_WRITTEN
+                            + "; remove its entry, or to overwrite it, add --force and omit --unchanged-since");
+        }
         if (flags.isSet("unchanged-since")) {
             long since = flags.number("unchanged-since");
             if (since > plan.revision()) {
@@ -139,21 +149,19 @@ final class ImportCommand {
         }
     }
 
-    /// A rollback must stay possible after a compaction. All that it then risks is to create a key again.
+    /// An undo file records what the import wrote, so a rollback needs no history and survives a compaction.
     private Optional<ByteString> firstDeletedAfter(ImportPlan plan, long since) throws CommandException, IOException {
         try {
-            return plan.firstDeletedAfter(since, live.cluster());
+            return file.content().isUndo() ? Optional.empty() : plan.firstDeletedAfter(since, live.cluster());
         } catch (RpcException e) {
             if (!e.is(Refusal.COMPACTED)) {
                 throw e;
             }
-            var cause = "the cluster has compacted revision " + since + ", so it cannot tell whether "
-                    + pluralize(plan.count(Step.Action.CREATE), "key", "s") + " to create existed then";
-            if (!file.content().isUndo()) {
-                throw new CommandException(ExitCode.INVALID_INPUT, cause + "; review a new diff");
-            }
-            session.warn("Warning: " + cause);
-            return Optional.empty();
+            throw new CommandException(
+                    ExitCode.INVALID_INPUT,
+                    "the cluster has compacted revision " + since + ", so it cannot tell whether "
+                            + pluralize(plan.count(Step.Action.CREATE), "key", "s")
+                            + " to create existed then; review a new diff");
         }
     }
 
@@ -176,8 +184,19 @@ final class ImportCommand {
         }
         var failure = switch (outcome) {
             case Importer.Written(long revision, var problem) -> {
-                report(plan, revision, inBatches, rollback);
+                var summary = "Imported " + pluralize(plan.size(), "change", "s")
+                        + (inBatches ? " in batches, up to" : " at");
+                report(plan, summary, revision, inBatches, rollback);
                 yield problem.map(text -> "the import is written, but " + text).orElse("");
+            }
+            case Importer.Found(long revision) -> {
+                report(
+                        plan,
+                        "The transaction was not confirmed, but the keys match the file at",
+                        revision,
+                        false,
+                        rollback);
+                yield "";
             }
             case Importer.Refused(var cause) -> rollback.discard(cause + NOTHING_WRITTEN);
             case Importer.TooLarge(var cause) ->
@@ -186,29 +205,29 @@ final class ImportCommand {
                 rollback.discard("other clients keep writing to the prefix, which fails an import of over 128 changes"
                         + NOTHING_WRITTEN + USE_BATCHES);
             case Importer.Unknown(var cause) ->
-                cause + "; all changes or none may be written: see ceteractl diff, and repeat the command"
-                        + rollback.repeatAdvice();
+                cause + "; all changes or none may be written: see ceteractl diff, and repeat the command";
             case Importer.Partial(var cause, long keys) ->
-                cause + "; at least " + pluralize(keys, "key", "s") + " written: to continue, repeat the command"
-                        + rollback.repeatAdvice();
+                cause + "; at least " + pluralize(keys, "key", "s") + " written: to continue, repeat the command";
         };
         if (!failure.isEmpty()) {
             throw new CommandException(ExitCode.ERROR, failure);
         }
     }
 
-    private void report(ImportPlan plan, long revision, boolean inBatches, Rollback rollback) throws IOException {
-        var command = rollback.command(plan, revision);
+    private void report(ImportPlan plan, String summary, long revision, boolean inBatches, Rollback rollback)
+            throws CommandException, IOException {
+        var command = rollback.command(plan) + " --unchanged-since=" + revision;
         var result = new JsonObject();
         result.addProperty("atomic", !inBatches);
         result.addProperty("undoFile", rollback.path().toString());
         result.addProperty("rollback", command);
         printJson(plan, revision, result);
         if (!printsJson) {
-            session.println("Imported " + pluralize(plan.size(), "change", "s")
-                    + (inBatches ? " in batches, up to revision " : " at revision ") + revision + ". To roll back:");
+            session.println(summary + " revision " + revision + ". To roll back:");
             session.println("  " + command);
         }
+        session.terminal().out().flush();
+        rollback.complete();
     }
 
     private void printJson(ImportPlan plan, long revision, JsonObject result) throws IOException {

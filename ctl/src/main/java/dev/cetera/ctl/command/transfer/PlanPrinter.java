@@ -46,7 +46,7 @@ record PlanPrinter(Session session, Values values) {
     static String counts(ImportPlan plan) {
         return plan.count(Step.Action.CREATE) + " to create, " + plan.count(Step.Action.CHANGE) + " to change, "
                 + plan.count(Step.Action.DELETE) + " to delete"
-                + (plan.kept() == 0 ? "" : "; " + pluralize(plan.kept(), "other key", "s") + " left alone")
+                + (plan.kept() == 0 ? "" : "; " + pluralize(plan.kept(), "key", "s") + " on one side only left alone")
                 + (plan.leased() == 0 ? "" : "; " + pluralize(plan.leased(), "key", "s") + " with a lease left alone")
                 + ".";
     }

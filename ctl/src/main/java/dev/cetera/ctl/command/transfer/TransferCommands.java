@@ -44,6 +44,7 @@ public final class TransferCommands {
                     Flag.text("undo-file", "", "where to save the old values; below ~/.local/state if omitted"),
                     Flag.number("unchanged-since", 0, "refuse if a key to change was written after this revision"),
                     Flag.bool("batches", false, "write in several revisions if one transaction cannot hold all"),
+                    Flag.bool("force", false, "apply an undo file also to another cluster, or over later writes"),
                     Flag.bool("dry-run", false, "only show what would be created, changed and deleted"),
                     Flag.bool("yes", false, "do not ask for confirmation"))
             .withDescription("""
