@@ -13,6 +13,7 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.client.Key;
+import dev.cetera.client.KeyRange;
 import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.console.service.PrefixWindows;
 import dev.cetera.ctl.print.RangeEnds;
@@ -21,9 +22,11 @@ import dev.cetera.ctl.rpc.RpcException;
 import io.grpc.MethodDescriptor;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// The calls on one prefix of a cluster. Each throws [RpcException] on failure. Confined to one thread.
 public final class LivePrefix {
@@ -87,36 +90,68 @@ public final class LivePrefix {
                 .getCount();
     }
 
-    /// Reads the keys in pages.
+    /// Reads the keys in pages. The member prepares the next page while the visitor has a small one.
     ///
     /// @param revision 0 to read each page at the latest revision
     public void scan(long revision, Visitor visitor) throws IOException {
-        var windows = new PrefixWindows(Key.of(prefix.asReadOnlyByteBuffer()));
-        int limit = FIRST_PAGE_KEYS;
-        while (!windows.isDone()) {
-            var window = windows.range();
-            var request = RangeRequest.newBuilder()
-                    .setKey(ByteString.copyFrom(window.key().buffer()))
-                    .setRangeEnd(ByteString.copyFrom(window.end().buffer()))
-                    .setRevision(revision);
-            RangeResponse page;
+        var pages = new Pages(revision);
+        for (var page = pages.next(); page != null; ) {
+            var next = new FutureTask<@Nullable RangeResponse>(pages::next);
             try {
-                page = range(request.setLimit(limit));
-            } catch (RpcException e) {
-                if (limit == 1 || !isTooLarge(e)) {
-                    throw e;
+                boolean readsAhead = !pages.windows.isDone() && page.getSerializedSize() <= PAGE_BYTES;
+                if (readsAhead) {
+                    Thread.ofPlatform().name("next page").daemon().start(next);
                 }
-                limit = Math.max(1, limit / 4);
-                continue;
+                for (var keyValue : page.getKvsList()) {
+                    visitor.accept(keyValue);
+                }
+                page = readsAhead ? Rpc.awaitWithin(next, null) : pages.next();
+            } finally {
+                next.cancel(true);
             }
-            for (var keyValue : page.getKvsList()) {
-                visitor.accept(keyValue);
+        }
+    }
+
+    /// The pages of one scan. Used by one thread at a time.
+    private final class Pages {
+        private final PrefixWindows windows = new PrefixWindows(Key.of(prefix.asReadOnlyByteBuffer()));
+        private final long revision;
+        private int limit = FIRST_PAGE_KEYS;
+
+        Pages(long revision) {
+            this.revision = revision;
+        }
+
+        /// Returns null after the last page.
+        @Nullable
+        RangeResponse next() {
+            if (windows.isDone()) {
+                return null;
             }
+            var page = read(windows.range());
             if (page.getMore()) {
                 windows.readPart(key(page.getKvs(0)), key(page.getKvsList().getLast()), page.getCount());
                 limit = Math.clamp(page.getSerializedSize() > PAGE_BYTES ? limit / 2 : limit * 2, 1, MAX_PAGE_KEYS);
             } else {
                 windows.readAll(page.getKvsCount());
+            }
+            return page;
+        }
+
+        private RangeResponse read(KeyRange window) {
+            var request = RangeRequest.newBuilder()
+                    .setKey(ByteString.copyFrom(window.key().buffer()))
+                    .setRangeEnd(ByteString.copyFrom(window.end().buffer()))
+                    .setRevision(revision);
+            while (true) {
+                try {
+                    return range(request.setLimit(limit));
+                } catch (RpcException e) {
+                    if (limit == 1 || !isTooLarge(e)) {
+                        throw e;
+                    }
+                    limit = Math.max(1, limit / 4);
+                }
             }
         }
     }
