@@ -197,7 +197,7 @@ class ImportPromisesTest {
             } else {
                 boolean isWritten = result.err().contains("the import is written, but another client");
                 var expected = new TreeMap<>(isWritten ? wanted : before);
-                if (!result.err().contains("just before it")) {
+                if (!deletes || !result.err().contains("just before it")) {
                     expected.compute(victim, (_, _) -> deletes ? null : Value.of("theirs"));
                 }
                 assertThat(state).as("%s", result).isEqualTo(expected);
