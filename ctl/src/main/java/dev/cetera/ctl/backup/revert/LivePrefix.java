@@ -26,7 +26,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /// The calls on one prefix of a cluster. Each throws [RpcException] on failure. Confined to one thread.
 public final class LivePrefix {
@@ -95,15 +94,20 @@ public final class LivePrefix {
     /// @param revision 0 to read each page at the latest revision
     public void scan(long revision, Visitor visitor) throws IOException {
         var pages = new Pages(revision);
-        for (var page = pages.next(); page != null; ) {
-            var next = new FutureTask<@Nullable RangeResponse>(pages::next);
+        var page = pages.next();
+        while (true) {
+            boolean isLast = pages.windows.isDone();
+            boolean readsAhead = !isLast && page.getSerializedSize() <= PAGE_BYTES;
+            var next = new FutureTask<>(pages::next);
             try {
-                boolean readsAhead = !pages.windows.isDone() && page.getSerializedSize() <= PAGE_BYTES;
                 if (readsAhead) {
                     Thread.ofPlatform().name("next page").daemon().start(next);
                 }
                 for (var keyValue : page.getKvsList()) {
                     visitor.accept(keyValue);
+                }
+                if (isLast) {
+                    return;
                 }
                 page = readsAhead ? Rpc.awaitWithin(next, null) : pages.next();
             } finally {
@@ -122,12 +126,7 @@ public final class LivePrefix {
             this.revision = revision;
         }
 
-        /// Returns null after the last page.
-        @Nullable
         RangeResponse next() {
-            if (windows.isDone()) {
-                return null;
-            }
             var page = read(windows.range());
             if (page.getMore()) {
                 windows.readPart(key(page.getKvs(0)), key(page.getKvsList().getLast()), page.getCount());
