@@ -102,7 +102,7 @@ final class Checker {
         try {
             pages.checkDepth(depth);
             if (markReachable(pageId, pages.sizeWithOverflow(pageId) / pages.pageSize())) {
-                visitElements(pages.page(pageId), pageId, lowerBound, upperBound, depth);
+                visitElements(pages.page(pageId).forScan(), pageId, lowerBound, upperBound, depth);
             }
         } catch (CorruptionException e) {
             findings.add(e.getMessage());

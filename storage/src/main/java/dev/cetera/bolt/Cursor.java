@@ -188,7 +188,9 @@ public final class Cursor {
     private void descend(Direction direction) throws CorruptionException {
         while (!path[depth - 1].isLeaf()) {
             var child = path[depth - 1].child(index[depth - 1], pages);
-            push(child, direction == Direction.FORWARD ? 0 : child.count() - 1);
+            push(
+                    child instanceof Page page && page.isLeaf() ? page.forScan() : child,
+                    direction == Direction.FORWARD ? 0 : child.count() - 1);
         }
     }
 

@@ -6,6 +6,7 @@ import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
+import org.jspecify.annotations.Nullable;
 
 /// A branch or leaf page in the file, including its overflow pages, or an inline page in a bucket's value. Every offset
 /// read from the page is bounds-checked. Immutable.
@@ -23,6 +24,7 @@ final class Page implements Elements {
 
     static final int HEADER_BYTES = 16;
     static final int ELEMENT_BYTES = 16;
+    private static final int ELEMENT_FIELDS = ELEMENT_BYTES / Integer.BYTES;
 
     /// The flag of a leaf element whose value is a bucket.
     static final int BUCKET_FLAG = 1;
@@ -48,6 +50,9 @@ final class Page implements Elements {
     private final Location location;
     private final int count;
 
+    /// A copy of the elements' fields; null to read each from the mapping.
+    private final int @Nullable [] fields;
+
     /// The location of a page.
     enum Location {
         FILE,
@@ -68,12 +73,32 @@ final class Page implements Elements {
         this.leaf = leaf;
         this.location = location;
         this.count = map.get(SHORT, offset + 10) & 0xffff;
+        this.fields = null;
         if (HEADER_BYTES + (long) count * ELEMENT_BYTES > bytes) {
             throw pages.corrupt(offset, count + " elements do not fit in the page");
         }
         if (count == 0 && !leaf) {
             throw pages.corrupt(offset, "a branch page without elements");
         }
+    }
+
+    private Page(Page page, int[] fields) {
+        this.pages = page.pages;
+        this.map = page.map;
+        this.offset = page.offset;
+        this.bytes = page.bytes;
+        this.leaf = page.leaf;
+        this.location = page.location;
+        this.count = page.count;
+        this.fields = fields;
+    }
+
+    /// Returns this page for a reader of all its elements. Until C2 has compiled it, each access to the mapping costs
+    /// as much as one copy of all their fields.
+    Page forScan() {
+        var copy = new int[count * ELEMENT_FIELDS];
+        MemorySegment.copy(map, INT, elementOffset(0), copy, 0, copy.length);
+        return new Page(this, copy);
     }
 
     static String typeName(int flags) {
@@ -110,18 +135,25 @@ final class Page implements Elements {
         return offset + HEADER_BYTES + (long) i * ELEMENT_BYTES;
     }
 
+    /// Returns one of the four 32-bit fields of the i-th element.
+    private int field(int i, int number) {
+        return fields == null
+                ? map.get(INT, elementOffset(i) + (long) number * Integer.BYTES)
+                : fields[i * ELEMENT_FIELDS + number];
+    }
+
     private int keyLength(int i) {
-        return map.get(INT, elementOffset(i) + (leaf ? 8 : 4));
+        return field(i, leaf ? 2 : 1);
     }
 
     private int valueLength(int i) {
-        return map.get(INT, elementOffset(i) + 12);
+        return field(i, 3);
     }
 
     /// Returns the offset of the i-th key in the mapping, after checking that the key and value are within the page.
     private long keyOffset(int i) throws CorruptionException {
         long element = elementOffset(i);
-        long pos = map.get(INT, element + (leaf ? 4 : 0)) & 0xffffffffL;
+        long pos = field(i, leaf ? 1 : 0) & 0xffffffffL;
         long length = keyLength(i) & 0xffffffffL;
         if (leaf) {
             length += valueLength(i) & 0xffffffffL;
@@ -176,7 +208,7 @@ final class Page implements Elements {
 
     @Override
     public boolean isBucket(int i) {
-        return leaf && (map.get(INT, elementOffset(i)) & BUCKET_FLAG) != 0;
+        return leaf && (field(i, 0) & BUCKET_FLAG) != 0;
     }
 
     /// Returns the page ID of the i-th child of a branch.
