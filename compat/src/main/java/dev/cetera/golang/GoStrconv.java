@@ -1,14 +1,11 @@
 package dev.cetera.golang;
 
 import com.google.protobuf.ByteString;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 
 /// Parses booleans and integers and quotes strings as Go's `strconv` package does. Stateless.
 public final class GoStrconv {
-    private static final String HEX = "0123456789abcdef";
-
     private GoStrconv() {}
 
     /// A well-formed number that does not fit its type: Go's `ErrRange`.
@@ -104,19 +101,7 @@ public final class GoStrconv {
 
     /// Quotes bytes like `strconv.Quote` and `%q`. Bytes that are not valid UTF-8 become `\x` escapes.
     public static String quote(ByteString bytes) {
-        var out = new StringBuilder("\"");
-        int offset = 0;
-        while (offset < bytes.size()) {
-            int length = runeLength(bytes, offset);
-            if (length == 0) {
-                hex(out, bytes.byteAt(offset));
-                offset++;
-                continue;
-            }
-            append(out, bytes.substring(offset, offset + length).toStringUtf8().codePointAt(0));
-            offset += length;
-        }
-        return out.append('"').toString();
+        return GoQuoter.quote(bytes);
     }
 
     /// Like [#quote(ByteString)], without the enclosing quotes.
@@ -133,71 +118,6 @@ public final class GoStrconv {
 
     /// Escapes every byte: `\x66\x6f`.
     public static String hex(ByteString bytes) {
-        var out = new StringBuilder();
-        for (byte b : bytes) {
-            hex(out, b);
-        }
-        return out.toString();
-    }
-
-    private static void hex(StringBuilder out, byte value) {
-        out.append("\\x").append(HEX.charAt((value >> 4) & 15)).append(HEX.charAt(value & 15));
-    }
-
-    private static void append(StringBuilder out, int rune) {
-        switch (rune) {
-            case '"' -> out.append("\\\"");
-            case '\\' -> out.append("\\\\");
-            case 7 -> out.append("\\a");
-            case '\b' -> out.append("\\b");
-            case '\f' -> out.append("\\f");
-            case '\n' -> out.append("\\n");
-            case '\r' -> out.append("\\r");
-            case '\t' -> out.append("\\t");
-            case 11 -> out.append("\\v");
-            default -> {
-                if (isPrintable(rune)) {
-                    out.appendCodePoint(rune);
-                } else if (rune < ' ' || rune == 0x7f) {
-                    hex(out, (byte) rune);
-                } else if (rune < 0x10000) {
-                    out.append(String.format("\\u%04x", rune));
-                } else {
-                    out.append(String.format("\\U%08x", rune));
-                }
-            }
-        }
-    }
-
-    private static boolean isPrintable(int rune) {
-        if (rune == ' ') {
-            return true;
-        }
-        return switch (Character.getType(rune)) {
-            case Character.CONTROL,
-                    Character.FORMAT,
-                    Character.SURROGATE,
-                    Character.PRIVATE_USE,
-                    Character.UNASSIGNED,
-                    Character.SPACE_SEPARATOR,
-                    Character.LINE_SEPARATOR,
-                    Character.PARAGRAPH_SEPARATOR -> false;
-            default -> true;
-        };
-    }
-
-    /// Returns the length of the UTF-8 sequence at `offset`, or 0 if it is invalid.
-    private static int runeLength(ByteString bytes, int offset) {
-        int firstByte = bytes.byteAt(offset) & 0xff;
-        int length = firstByte < 0x80
-                ? 1
-                : firstByte < 0xc2 ? 0 : firstByte < 0xe0 ? 2 : firstByte < 0xf0 ? 3 : firstByte < 0xf5 ? 4 : 0;
-        if (length == 0 || offset + length > bytes.size()) {
-            return 0;
-        }
-        var decoder = StandardCharsets.UTF_8.newDecoder();
-        var result = decoder.decode(
-                ByteBuffer.wrap(bytes.substring(offset, offset + length).toByteArray()), CharBuffer.allocate(2), true);
-        return result.isError() ? 0 : length;
+        return HexFormat.of().withPrefix("\\x").formatHex(bytes.toByteArray());
     }
 }

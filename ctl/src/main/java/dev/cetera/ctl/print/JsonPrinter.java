@@ -3,17 +3,31 @@ package dev.cetera.ctl.print;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.golang.GoJson;
 import java.util.Base64;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Prints protobuf messages as Go's `encoding/json` prints etcd's: field names from the proto file, numbers and enums
 /// as numbers, bytes in Base64, and zero values omitted. Confined to one thread.
 public final class JsonPrinter {
+    private static final int PART_CHARS = 1 << 15;
+
     private final StringBuilder out = new StringBuilder();
     private boolean isFirstField = true;
     private boolean protoOneofNames;
     private boolean hexIds;
+
+    /// Receives the text after each part of a long list; null to keep all of it.
+    private @Nullable Output destination;
+
+    /// Writes a message as one line, without holding all of its text.
+    static void print(Message message, Output destination) {
+        var json = new JsonPrinter();
+        json.destination = destination;
+        destination.line(json.message(message).toString());
+    }
 
     public static String of(Message message) {
         var json = new JsonPrinter();
@@ -70,7 +84,8 @@ public final class JsonPrinter {
     }
 
     public JsonPrinter base64(ByteString bytes) {
-        return raw("\"" + Base64.getEncoder().encodeToString(bytes.toByteArray()) + "\"");
+        out.append('"').append(Base64.getEncoder().encodeToString(bytes.toByteArray()));
+        return raw("\"");
     }
 
     /// Appends a quoted string, with HTML characters escaped.
@@ -129,10 +144,44 @@ public final class JsonPrinter {
             if (i > 0) {
                 out.append(',');
             }
-            value(field, values.get(i));
+            if (values.get(i) instanceof KeyValue keyValue) {
+                keyValue(keyValue);
+            } else {
+                value(field, values.get(i));
+            }
+            if (destination != null && out.length() > PART_CHARS) {
+                destination.print(out.toString());
+                out.setLength(0);
+            }
         }
         out.append(']');
         isFirstField = false;
+    }
+
+    /// Does what [#message] does, without reflection, which would take most of the time of a long list.
+    private void keyValue(KeyValue keyValue) {
+        open();
+        bytesField("\"key\":", keyValue.getKey());
+        numberField("\"create_revision\":", keyValue.getCreateRevision());
+        numberField("\"mod_revision\":", keyValue.getModRevision());
+        numberField("\"version\":", keyValue.getVersion());
+        bytesField("\"value\":", keyValue.getValue());
+        numberField("\"lease\":", keyValue.getLease());
+        close();
+    }
+
+    private void bytesField(String label, ByteString bytes) {
+        if (!bytes.isEmpty()) {
+            out.append(isFirstField ? "" : ",").append(label);
+            base64(bytes);
+        }
+    }
+
+    private void numberField(String label, long number) {
+        if (number != 0) {
+            out.append(isFirstField ? "" : ",").append(label).append(number);
+            isFirstField = false;
+        }
     }
 
     private JsonPrinter value(FieldDescriptor field, Object value) {

@@ -156,11 +156,11 @@ public final class KeyPrinter {
     }
 
     private static void fields(Output out, String prefix, KeyValue keyValue) {
-        out.field(prefix + "Key", GoStrconv.quote(keyValue.getKey()));
+        out.quotedField(prefix + "Key", keyValue.getKey());
         out.field(prefix + "CreateRevision", keyValue.getCreateRevision());
         out.field(prefix + "ModRevision", keyValue.getModRevision());
         out.field(prefix + "Version", keyValue.getVersion());
-        out.field(prefix + "Value", GoStrconv.quote(keyValue.getValue()));
+        out.quotedField(prefix + "Value", keyValue.getValue());
         out.leaseField(prefix + "Lease", keyValue.getLease());
     }
 }

@@ -31,7 +31,7 @@ public final class LeasePrinter {
                         .text(response.getError())
                         .close()
                         .toString())
-                .withProtobuf(response.getHeader()::toByteString);
+                .withProtobuf(response.getHeader());
     }
 
     public static Printable revoke(long id, LeaseRevokeResponse response) {
@@ -51,7 +51,7 @@ public final class LeasePrinter {
                         .raw(response.getTTL())
                         .close()
                         .toString())
-                .withProtobuf(response.getHeader()::toByteString);
+                .withProtobuf(response.getHeader());
     }
 
     /// Whether a lease's attached keys are printed.
@@ -78,7 +78,7 @@ public final class LeasePrinter {
                         .raw(base64(response.getKeysList()))
                         .close()
                         .toString())
-                .withProtobuf(response.getHeader()::toByteString);
+                .withProtobuf(response.getHeader());
     }
 
     private static String describe(LeaseTimeToLiveResponse response, Keys keys) {
@@ -120,7 +120,7 @@ public final class LeasePrinter {
                                 .collect(Collectors.joining(",", "[", "]")))
                         .close()
                         .toString())
-                .withProtobuf(response.getHeader()::toByteString);
+                .withProtobuf(response.getHeader());
     }
 
     private static JsonPrinter jsonWithHeader(ResponseHeader header) {

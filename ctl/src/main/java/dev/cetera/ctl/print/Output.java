@@ -2,15 +2,22 @@ package dev.cetera.ctl.print;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.mvccpb.KeyValue;
+import dev.cetera.golang.GoQuoter;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 
 /// The destination of a command's result. Keys and values are written as raw bytes. Immutable; lines from different
 /// threads may interleave.
 public final class Output {
+    private static final int MAX_ENCODED_CHARS = 1 << 16;
+
     private final PrintStream stream;
     private final Encoding encoding;
     private final KeyValueMode mode;
@@ -65,9 +72,13 @@ public final class Output {
         field(name, isHex(Feature.CTL_HEX_FIELDS) ? HexIds.lease(id) : id);
     }
 
-    /// Writes a line. The stream encodes it incrementally, because the JSON of a long list may fill most of the heap.
+    /// Writes a line. The stream encodes a long one incrementally, because it may fill most of the heap.
     public void line(String text) {
-        stream.println(text);
+        if (text.length() > MAX_ENCODED_CHARS) {
+            stream.println(text);
+        } else {
+            print(text.concat("\n"));
+        }
     }
 
     /// Writes a line in the `fields` format.
@@ -75,12 +86,33 @@ public final class Output {
         line("\"" + name + "\" : " + value);
     }
 
+    /// Writes a line in the `fields` format with a key or a value.
+    void quotedField(String name, ByteString content) {
+        print("\"" + name + "\" : ");
+        write(out -> GoQuoter.write(content, out));
+        stream.write('\n');
+    }
+
+    /// Writes text as UTF-8. The stream's own encoder takes several times as long without C2.
     public void print(String text) {
-        stream.print(text);
+        stream.writeBytes(text.getBytes(StandardCharsets.UTF_8));
     }
 
     public void writeRaw(ByteString content) {
         stream.writeBytes(content.toByteArray());
+    }
+
+    /// Writes bytes to a stream.
+    interface Content {
+        void writeTo(OutputStream out) throws IOException;
+    }
+
+    void write(Content content) {
+        try {
+            content.writeTo(stream);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e); // a PrintStream throws none
+        }
     }
 
     public void keyValue(KeyValue keyValue) {
@@ -94,7 +126,10 @@ public final class Output {
         if (encoding == Encoding.HEX) {
             line(GoStrconv.hex(content));
         } else {
-            writeRaw(content.concat(ByteString.copyFromUtf8("\n")));
+            var line = new byte[content.size() + 1];
+            content.copyTo(line, 0);
+            line[content.size()] = '\n';
+            stream.writeBytes(line);
         }
     }
 

@@ -1,6 +1,5 @@
 package dev.cetera.ctl.print;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.version.Feature;
@@ -14,8 +13,18 @@ public record Printable(
         Lines simple,
         @Nullable Lines fields,
         @Nullable Table table,
-        Supplier<String> json,
-        @Nullable Supplier<ByteString> protobuf) {
+        Lines json,
+        @Nullable Message protobuf) {
+    /// Creates a result whose JSON is one text.
+    public Printable(
+            Lines simple,
+            @Nullable Lines fields,
+            @Nullable Table table,
+            Supplier<String> json,
+            @Nullable Message protobuf) {
+        this(simple, fields, table, out -> out.line(json.get()), protobuf);
+    }
+
     /// Writes a result in one format.
     public interface Lines {
         void writeTo(Output out);
@@ -32,7 +41,7 @@ public record Printable(
 
     /// Returns a result for a response, with the simple, JSON and protobuf formats.
     public static Printable of(Message message, Lines simple) {
-        return new Printable(simple, null, null, () -> JsonPrinter.of(message), message::toByteString);
+        return new Printable(simple, null, null, out -> JsonPrinter.print(message, out), message);
     }
 
     /// Returns a result for a response that has only a header.
@@ -52,8 +61,8 @@ public record Printable(
         return new Printable(simple, fields, table, text, protobuf);
     }
 
-    public Printable withProtobuf(@Nullable Supplier<ByteString> bytes) {
-        return new Printable(simple, fields, table, json, bytes);
+    public Printable withProtobuf(Message message) {
+        return new Printable(simple, fields, table, json, message);
     }
 
     /// Writes the result in the given format.
@@ -62,7 +71,7 @@ public record Printable(
     public void print(Format format, Output out) throws UnsupportedFormatException {
         switch (format) {
             case SIMPLE -> simple.writeTo(out);
-            case JSON -> out.line(json.get());
+            case JSON -> json.writeTo(out);
             case FIELDS -> {
                 if (fields == null) {
                     throw new UnsupportedFormatException(format);
@@ -79,7 +88,7 @@ public record Printable(
                 if (protobuf == null) {
                     throw new UnsupportedFormatException(format);
                 }
-                out.writeRaw(protobuf.get());
+                out.write(protobuf::writeTo);
             }
         }
         out.flush();
