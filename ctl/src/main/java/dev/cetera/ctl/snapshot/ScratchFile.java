@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// no writable directory. Confined to one thread.
 public final class ScratchFile implements Closeable {
     private static final int BUFFER_BYTES = 1 << 20;
+    private static final int WINDOW_BYTES = 1 << 16;
 
     /// Receives the records in order.
     public interface Visitor {
@@ -56,10 +57,49 @@ public final class ScratchFile implements Closeable {
     }
 
     public void forEach(Visitor visitor) throws IOException {
-        for (long offset = 0; offset < spilledBytes + buffer.position(); ) {
-            var record = get(offset);
+        var reader = reader();
+        for (var record = reader.next(); record != null; record = reader.next()) {
             visitor.accept(record);
+        }
+    }
+
+    /// Returns a reader at the first record. It is invalid after [#clear].
+    public Reader reader() {
+        return new Reader();
+    }
+
+    /// Reads the records in order, many with one system call.
+    public final class Reader {
+        /// The bytes of the file from `offset` on that have been read ahead.
+        private ByteBuffer window = ByteBuffer.allocate(0);
+
+        private long offset;
+
+        private Reader() {}
+
+        /// Returns null after the last record.
+        public byte @Nullable [] next() throws IOException {
+            if (offset == spilledBytes + buffer.position()) {
+                return null;
+            }
+            if (!hasWholeRecord() && offset < spilledBytes) {
+                window = ByteBuffer.wrap(read(offset, (int) Math.min(WINDOW_BYTES, spilledBytes - offset)));
+            }
+            byte[] record;
+            if (hasWholeRecord()) {
+                record = new byte[window.getInt()];
+                window.get(record);
+            } else {
+                record = get(offset);
+                window.limit(0);
+            }
             offset += Integer.BYTES + record.length;
+            return record;
+        }
+
+        private boolean hasWholeRecord() {
+            return window.remaining() >= Integer.BYTES
+                    && window.getInt(window.position()) <= window.remaining() - Integer.BYTES;
         }
     }
 

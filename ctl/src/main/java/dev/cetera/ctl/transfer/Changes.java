@@ -18,7 +18,7 @@ public final class Changes implements Closeable {
     }
 
     private final ScratchFile records;
-    private long endOffset;
+    private boolean isEmpty = true;
 
     /// Creates an empty list.
     ///
@@ -28,12 +28,12 @@ public final class Changes implements Closeable {
     }
 
     void add(Change change) throws IOException {
-        var record = change.toBytes();
-        endOffset = records.add(record) + Integer.BYTES + record.length;
+        var _ = records.add(change.toBytes());
+        isEmpty = false;
     }
 
     public boolean isEmpty() {
-        return endOffset == 0;
+        return isEmpty;
     }
 
     public void forEach(Visitor visitor) throws IOException {
@@ -53,7 +53,7 @@ public final class Changes implements Closeable {
 
     /// A position in the list, from which it is merged with other keys in their order.
     final class Cursor {
-        private long offset;
+        private final ScratchFile.Reader reader = records.reader();
         private @Nullable Change next;
 
         /// Moves past `key`, and returns its change if it has one.
@@ -75,12 +75,8 @@ public final class Changes implements Closeable {
         }
 
         private void advance() throws IOException {
-            next = null;
-            if (offset < endOffset) {
-                var record = records.get(offset);
-                offset += Integer.BYTES + record.length;
-                next = Change.parse(record);
-            }
+            var record = reader.next();
+            next = record == null ? null : Change.parse(record);
         }
     }
 }

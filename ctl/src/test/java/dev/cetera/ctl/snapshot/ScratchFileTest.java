@@ -13,6 +13,23 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class ScratchFileTest {
     @Test
+    void manySmallRecordsAreReadAcrossTheEndsOfTheReadAhead(@TempDir Path directory) throws IOException {
+        var random = new Random(1);
+        var records = new ArrayList<ByteString>();
+        try (var file = new ScratchFile(directory)) {
+            for (int i = 0; i < 200_000; i++) {
+                var record = new byte[random.nextInt(i % 20_000 == 0 ? 140_000 : 30)];
+                random.nextBytes(record);
+                records.add(ByteString.copyFrom(record));
+                var _ = file.add(record);
+            }
+            var visited = new ArrayList<ByteString>();
+            file.forEach(record -> visited.add(ByteString.copyFrom(record)));
+            assertThat(visited.equals(records)).isTrue();
+        }
+    }
+
+    @Test
     void recordsOfAnySizeAreReadBackBeforeAndAfterClearing(@TempDir Path directory) throws IOException {
         var random = new Random(1);
         try (var file = new ScratchFile(directory)) {

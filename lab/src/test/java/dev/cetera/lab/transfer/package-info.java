@@ -1,4 +1,4 @@
-/// The commands `export`, `diff` and `import`, on real members.
+/// The commands `export`, `diff` and `import`, and `backup revert`, on real members.
 @NullMarked
 package dev.cetera.lab.transfer;
 

@@ -1,5 +1,6 @@
 package dev.cetera.ctl.backup.revert;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import dev.cetera.api.mvccpb.KeyValue;
@@ -10,13 +11,15 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /// The steps that return a prefix to its past keys. The caller [adds][#addPast] those keys, then [compares][#compare]
 /// them with the cluster once. Keys and steps are kept outside the heap. Confined to one thread.
 public final class RevertPlan implements Closeable {
-    private static final long SEEN_IN_CLUSTER = -1;
+    private static final Comparator<ByteString> KEY_ORDER = ByteString.unsignedLexicographicalComparator();
     private static final long LEASE_EXISTS = 1;
     private static final long LEASE_ENDED = 2;
 
@@ -27,14 +30,11 @@ public final class RevertPlan implements Closeable {
 
     private final LivePrefix cluster;
     private final ScratchFile pastKeys;
-
-    /// For each past key, 1 more than its offset in `pastKeys`, or [#SEEN_IN_CLUSTER].
-    private final ScratchTable index;
-
+    private final ScratchFile creations;
     private final ScratchTable leases;
     private final ScratchFile steps;
     private final Map<Step.Action, Long> counts = new EnumMap<>(Step.Action.class);
-    private boolean hadKeys;
+    private ByteString lastPastKey = ByteString.EMPTY;
     private boolean hasForeignLeases;
     private long leasedDeletes;
 
@@ -44,14 +44,18 @@ public final class RevertPlan implements Closeable {
     public RevertPlan(LivePrefix cluster, Path scratch) {
         this.cluster = cluster;
         this.pastKeys = new ScratchFile(scratch);
-        this.index = new ScratchTable(scratch);
+        this.creations = new ScratchFile(scratch);
         this.leases = new ScratchTable(scratch);
         this.steps = new ScratchFile(scratch);
     }
 
+    /// Adds the next past key. In any other order than that of the keys, the merge would delete keys that should stay.
     public void addPast(KeyValue keyValue) throws IOException {
-        hadKeys = true;
-        var _ = index.put(keyValue.getKey().toByteArray(), pastKeys.add(keyValue.toByteArray()) + 1);
+        if (KEY_ORDER.compare(lastPastKey, keyValue.getKey()) >= 0) {
+            throw new IllegalArgumentException("the past keys are not in order");
+        }
+        lastPastKey = keyValue.getKey();
+        var _ = pastKeys.add(keyValue.toByteArray());
     }
 
     /// Treats all past leases as ended. An ID of another cluster may name an unrelated lease, whose end would
@@ -60,35 +64,57 @@ public final class RevertPlan implements Closeable {
         hasForeignLeases = true;
     }
 
+    /// Merges the past keys with the live ones. The keys to create follow all other steps.
     public void compare() throws IOException {
+        var past = new PastKeys();
         cluster.scan(0, live -> {
-            var key = live.getKey().toByteArray();
-            long position = index.get(key);
-            if (position == 0) {
+            var old = past.seek(live.getKey());
+            if (old == null) {
                 leasedDeletes += live.getLease() == 0 ? 0 : 1;
                 add(
                         Step.Action.DELETE,
                         KeyValue.newBuilder().setKey(live.getKey()).build(),
                         live.getModRevision());
-                return;
-            }
-            var _ = index.put(key, SEEN_IN_CLUSTER);
-            var old = KeyValue.parseFrom(pastKeys.get(position - 1));
-            if (!Step.isSame(old, live)) {
+            } else if (!Step.isSame(old, live)) {
                 add(Step.Action.CHANGE, old, live.getModRevision());
             }
         });
-        pastKeys.forEach(row -> {
-            var old = KeyValue.parseFrom(row);
-            if (index.get(old.getKey().toByteArray()) != SEEN_IN_CLUSTER) {
-                add(Step.Action.CREATE, old, 0);
+        var _ = past.seek(null);
+    }
+
+    /// A position among the past keys.
+    private final class PastKeys {
+        private final ScratchFile.Reader reader = pastKeys.reader();
+        private @Nullable KeyValue next;
+
+        PastKeys() throws IOException {
+            advance();
+        }
+
+        /// Plans to create the keys before a live key, or all for null, and returns that key's past if it has one.
+        @Nullable
+        KeyValue seek(@Nullable ByteString key) throws IOException {
+            while (next != null && (key == null || KEY_ORDER.compare(next.getKey(), key) < 0)) {
+                add(Step.Action.CREATE, next, 0);
+                advance();
             }
-        });
+            var match = next;
+            if (match == null || !match.getKey().equals(key)) {
+                return null;
+            }
+            advance();
+            return match;
+        }
+
+        private void advance() throws IOException {
+            var record = reader.next();
+            next = record == null ? null : KeyValue.parseFrom(record);
+        }
     }
 
     /// Whether the prefix had no keys and has none.
     public boolean hasNoKeys() {
-        return !hadKeys && counts.isEmpty();
+        return lastPastKey.isEmpty() && counts.isEmpty();
     }
 
     /// Returns the number of keys to delete that have a lease.
@@ -101,12 +127,14 @@ public final class RevertPlan implements Closeable {
     }
 
     public void forEach(Visitor visitor) throws IOException {
-        steps.forEach(record -> {
+        ScratchFile.Visitor parser = record -> {
             var in = CodedInputStream.newInstance(record);
             var action = Step.Action.valueOf(in.readString());
             long modRevision = in.readInt64();
             visitor.accept(new Step(action, KeyValue.parseFrom(in), modRevision));
-        });
+        };
+        steps.forEach(parser);
+        creations.forEach(parser);
     }
 
     private void add(Step.Action plannedAction, KeyValue old, long modRevision) throws IOException {
@@ -117,7 +145,7 @@ public final class RevertPlan implements Closeable {
         out.writeInt64NoTag(modRevision);
         old.writeTo(out);
         out.flush();
-        var _ = steps.add(record.toByteArray());
+        var _ = (plannedAction == Step.Action.CREATE ? creations : steps).add(record.toByteArray());
         counts.merge(action, 1L, Long::sum);
     }
 
@@ -135,7 +163,7 @@ public final class RevertPlan implements Closeable {
     @Override
     public void close() throws IOException {
         try (pastKeys;
-                index;
+                creations;
                 leases) {
             steps.close();
         }
