@@ -179,7 +179,7 @@ public record Chain(String location, int number, List<BaseSnapshot> snapshots, L
 
             @Override
             public void change(long revision, int sub, boolean delete, byte[] row) throws IOException {
-                rows.accept(delete ? Revision.tombstoneKey(revision, sub) : Revision.putKey(revision, sub), row);
+                rows.accept(rowKey(revision, sub, delete), row);
             }
 
             @Override
@@ -194,6 +194,11 @@ public record Chain(String location, int number, List<BaseSnapshot> snapshots, L
         if (log.reachedRevision < maxRevision) {
             throw missingSegmentError(log.reachedRevision);
         }
+    }
+
+    /// Returns the key of a change in the key bucket.
+    static byte[] rowKey(long revision, int sub, boolean delete) {
+        return delete ? Revision.tombstoneKey(revision, sub) : Revision.putKey(revision, sub);
     }
 
     /// Returns the segments starting with the one that contains the revision after `revision`.

@@ -53,6 +53,11 @@ final class History implements Closeable {
         });
     }
 
+    /// Advances the index by the next change of the log, for a caller that reads the log anyway.
+    void advanceBy(long revision, int sub, boolean delete, byte[] row) throws IOException {
+        live.add(Chain.rowKey(revision, sub, delete), row);
+    }
+
     /// Whether the row holds the current value of its key.
     boolean isLive(Row row) {
         return live.isLive(row.number, row.value);

@@ -104,8 +104,8 @@ public final class Replay {
                 var ttls = new ScratchTable(scratch);
                 var bolt = Bolt.open(disk, file, BoltOptions.DEFAULTS);
                 var backend = new BatchWriter(bolt)) {
-            history.advanceTo(point.revision());
-            readTtls(ttls);
+            history.advanceTo(base.revision());
+            readLog(history, ttls);
             clearLeaseCheckpoints(backend);
             clearAlarms(backend);
             history.scan(point.revision(), row -> apply(row, history.isLive(row), ttls, backend));
@@ -185,10 +185,18 @@ public final class Replay {
         }
     }
 
-    private void readTtls(ScratchTable ttls) throws IOException {
+    /// Finds the live rows and the leases' TTLs in one pass, because most of a pass's time goes to decompression.
+    private void readLog(History history, ScratchTable ttls) throws IOException {
         var visitor = new LogVisitor() {
             long lastMillis = base.time().toEpochMilli();
             boolean isPastRestorePoint;
+
+            @Override
+            public void change(long revision, int sub, boolean delete, byte[] row) throws IOException {
+                if (revision <= point.revision()) {
+                    history.advanceBy(revision, sub, delete, row);
+                }
+            }
 
             @Override
             public boolean endOfRevision(long revision, long receivedMillis, long completeMillis) {
