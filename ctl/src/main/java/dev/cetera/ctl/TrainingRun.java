@@ -43,6 +43,7 @@ final class TrainingRun {
             "role list",
             "alarm list",
             "snapshot save snapshot.db",
+            "snapshot status snapshot.db",
             "lock name true");
     private static final List<String> FAILING_COMMANDS = List.of("user get nobody", "watch key --rev 1 -- false");
     private static final List<String> V2_COMMANDS = List.of("set key value", "ls -r", "rm key", "cluster-health");

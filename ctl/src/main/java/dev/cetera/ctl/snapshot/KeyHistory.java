@@ -26,23 +26,12 @@ public final class KeyHistory {
         void accept(byte[] revisionKey, byte[] value) throws IOException;
     }
 
-    /// Counts the keys that exist at the latest revision.
-    ///
-    /// @param scratch a directory for temporary files
-    public static long liveKeys(Disk disk, Path file, Path scratch) throws IOException {
-        try (var tx = Bolt.view(disk, file);
-                var live = new LiveRows(file, scratch)) {
-            scan(tx, file, Long.MAX_VALUE, live::add);
-            return live.liveKeys();
-        }
-    }
-
     /// Returns a digest of the keys that exist at the latest revision, with their values, revisions and leases. It does
     /// not depend on the history, so it is the same for all members of a cluster at one revision.
     ///
     /// @param scratch a directory for temporary files
     public static String liveDigest(ReadTx tx, Path scratch) throws IOException {
-        var digest = SnapshotFile.sha256();
+        var digest = SnapshotFile.sha256(tx.size());
         try (var live = new LiveRows(tx.path(), scratch)) {
             scan(tx, tx.path(), Long.MAX_VALUE, live::add);
             var rows = new AtomicLong();
@@ -117,13 +106,17 @@ public final class KeyHistory {
         var cursor = bucket.cursor();
         for (boolean more = cursor.first(); more; more = cursor.next()) {
             var key = cursor.key();
-            if (!Revision.isKey(key)) {
-                throw new CorruptionException(file, -1, "invalid revision in bucket key");
-            }
+            requireRevision(file, key);
             if (Revision.mainOf(key) > maxRevision) {
                 return;
             }
             rows.accept(key, cursor.value());
+        }
+    }
+
+    static void requireRevision(Path file, byte[] key) throws CorruptionException {
+        if (!Revision.isKey(key)) {
+            throw new CorruptionException(file, -1, "invalid revision in bucket key");
         }
     }
 
@@ -140,9 +133,7 @@ public final class KeyHistory {
         if (cursor == null || !cursor.last()) {
             return 0;
         }
-        if (!Revision.isKey(cursor.key())) {
-            throw new CorruptionException(tx.path(), -1, "invalid revision in bucket key");
-        }
+        requireRevision(tx.path(), cursor.key());
         return Revision.mainOf(cursor.key());
     }
 

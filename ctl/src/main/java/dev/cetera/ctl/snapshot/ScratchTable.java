@@ -10,21 +10,20 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.security.MessageDigest;
 
 /// A map from byte strings to non-zero numbers in a mapped, unlinked file, so that the heap does not grow with the
 /// number of keys. The table is in native memory instead while it is small, or if the file cannot be written. It uses
-/// linear probing, and identifies a key by 128 bits of its SHA-256. Confined to one thread.
+/// linear probing, and identifies a key by its [fingerprint][KeyFingerprints]. Confined to one thread.
 @SuppressWarnings("MustBeClosedChecker") // the arena is closed by grow and close
 public final class ScratchTable implements Closeable {
-    /// A slot holds the two halves of the digest and the value. A value of 0 marks a free slot.
+    /// A slot holds the two halves of the fingerprint and the value. A value of 0 marks a free slot.
     private static final int SLOT_LONGS = 3;
 
     private static final long INITIAL_SLOTS = 1 << 10;
     private static final long MAX_NATIVE_BYTES = 6 << 20;
 
     private final Path directory;
-    private final MessageDigest sha256 = SnapshotFile.sha256();
+    private final KeyFingerprints fingerprints = new KeyFingerprints();
     private Arena arena = Arena.ofConfined();
     private MemorySegment table = MemorySegment.NULL;
     private long slots;
@@ -39,8 +38,8 @@ public final class ScratchTable implements Closeable {
         if (size * 4 >= slots * 3) {
             grow();
         }
-        var digest = ByteBuffer.wrap(sha256.digest(key));
-        return store(digest.getLong(), digest.getLong(), value);
+        fingerprints.compute(key);
+        return store(fingerprints.high(), fingerprints.low(), value);
     }
 
     /// Returns 0 for an absent key.
@@ -48,8 +47,8 @@ public final class ScratchTable implements Closeable {
         if (size == 0) {
             return 0;
         }
-        var digest = ByteBuffer.wrap(sha256.digest(key));
-        return longAt(table, find(digest.getLong(), digest.getLong()) + 2);
+        fingerprints.compute(key);
+        return longAt(table, find(fingerprints.high(), fingerprints.low()) + 2);
     }
 
     private long store(long high, long low, long value) {

@@ -4,9 +4,9 @@ import dev.cetera.crypto.NativeCrypto;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.OpenMode;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -30,10 +30,10 @@ public final class SnapshotFile {
 
     private static final int HASH_BYTES = 32;
     private static final int SECTOR_BYTES = 512;
-    private static final int CHUNK_BYTES = 1 << 20;
+    private static final int CHUNK_BYTES = 1 << 18;
 
     /// From this size on, loading the native SHA-256 takes less time than it saves in a program that runs without C2.
-    private static final long NATIVE_HASH_BYTES = 32 << 20;
+    private static final long NATIVE_HASH_BYTES = 12 << 20;
 
     private SnapshotFile() {}
 
@@ -78,7 +78,7 @@ public final class SnapshotFile {
     public static FileChannel create(Path file) throws IOException {
         return FileChannel.open(
                 file,
-                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE),
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     }
 
@@ -87,47 +87,93 @@ public final class SnapshotFile {
     /// @param progress receives the size of each copied chunk
     public static void copy(InputStream source, Path destination, Checks checks, LongConsumer progress)
             throws IOException, MissingHashException, WrongHashException {
-        copy(source, destination, progress);
-        try (var file = new RandomAccessFile(destination.toFile(), "rw")) {
-            boolean hashed = hasHash(file.length());
-            if (!hashed) {
+        try (var file = create(destination)) {
+            var out = Channels.newOutputStream(file);
+            var chunk = new byte[CHUNK_BYTES];
+            for (int count = source.read(chunk); count >= 0; count = source.read(chunk)) {
+                out.write(chunk, 0, count);
+                progress.accept(count);
+            }
+            if (!hasHash(file.size())) {
                 if (checks == Checks.HASH) {
                     throw new MissingHashException();
                 }
                 return;
             }
-            var expected = new byte[HASH_BYTES];
-            file.seek(file.length() - HASH_BYTES);
-            file.readFully(expected);
-            file.setLength(file.length() - HASH_BYTES);
-            if (checks == Checks.HASH) {
-                var actual = hash(file);
-                if (!Arrays.equals(expected, actual)) {
-                    throw new WrongHashException(expected, actual);
-                }
+            long length = file.size() - HASH_BYTES;
+            var expected = storedHash(file::read, length);
+            file.truncate(length);
+            if (checks == Checks.NONE) {
+                file.force(true);
+                return;
             }
-            file.getChannel().force(true);
-        }
-    }
-
-    private static void copy(InputStream in, Path destination, LongConsumer progress) throws IOException {
-        try (var out = Channels.newOutputStream(create(destination))) {
-            var chunk = new byte[CHUNK_BYTES];
-            for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
-                out.write(chunk, 0, count);
-                progress.accept(count);
+            var actual = hashAndSync(file, length);
+            if (!Arrays.equals(expected, actual)) {
+                throw new WrongHashException(expected, actual);
             }
         }
     }
 
-    private static byte[] hash(RandomAccessFile file) throws IOException {
-        var digest = sha256();
-        var chunk = new byte[CHUNK_BYTES];
-        file.seek(0);
-        for (int count = file.read(chunk); count >= 0; count = file.read(chunk)) {
-            digest.update(chunk, 0, count);
+    /// Checks a snapshot that has been received into a file, and syncs it.
+    ///
+    /// @throws IOException if its hash is missing or wrong
+    public static void checkAndSync(FileChannel file) throws IOException {
+        long size = file.size();
+        requireHash(size);
+        requireEqual(hashAndSync(file, size - HASH_BYTES), storedHash(file::read, size - HASH_BYTES), size);
+    }
+
+    static void requireHash(long receivedBytes) throws IOException {
+        if (!hasHash(receivedBytes)) {
+            throw new IOException("sha256 checksum not found [bytes: " + receivedBytes + "]");
+        }
+    }
+
+    static void requireEqual(byte[] actual, byte[] expected, long receivedBytes) throws IOException {
+        if (!MessageDigest.isEqual(actual, expected)) {
+            throw new IOException(
+                    "the received snapshot does not match its sha256 checksum [bytes: " + receivedBytes + "]");
+        }
+    }
+
+    /// Hashes the start of a file while another thread waits for the disk.
+    private static byte[] hashAndSync(FileChannel file, long length) throws IOException {
+        var sync = Background.start("sync", () -> {
+            file.force(true);
+            return file;
+        });
+        var hash = hash(file::read, length);
+        var _ = sync.await();
+        return hash;
+    }
+
+    /// Reads a file at a position.
+    private interface Source {
+        int read(ByteBuffer destination, long position) throws IOException;
+    }
+
+    private static byte[] hash(Source file, long length) throws IOException {
+        var digest = sha256(length);
+        var chunk = ByteBuffer.allocateDirect((int) Math.min(CHUNK_BYTES, length));
+        for (long offset = 0; offset < length; offset += chunk.limit()) {
+            fill(file, chunk.clear().limit((int) Math.min(CHUNK_BYTES, length - offset)), offset);
+            digest.update(chunk.flip());
         }
         return digest.digest();
+    }
+
+    private static byte[] storedHash(Source file, long position) throws IOException {
+        var hash = ByteBuffer.allocate(HASH_BYTES);
+        fill(file, hash, position);
+        return hash.array();
+    }
+
+    private static void fill(Source file, ByteBuffer buffer, long position) throws IOException {
+        while (buffer.hasRemaining()) {
+            if (file.read(buffer, position + buffer.position()) < 0) {
+                throw new EOFException("a snapshot was truncated while it was read");
+            }
+        }
     }
 
     /// Checks a file in place.
@@ -139,23 +185,27 @@ public final class SnapshotFile {
             if (!hasHash(size)) {
                 throw new CorruptionException(path, -1, "truncated snapshot");
             }
-            if (size >= NATIVE_HASH_BYTES) {
-                // A failure only makes the hash slower.
-                var _ = NativeCrypto.install(NativeCrypto.Scope.SIGNATURES_AND_DATA);
-            }
             long length = size - HASH_BYTES;
-            var digest = sha256();
-            var chunk = ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, size));
-            for (long offset = 0; offset < length; offset += CHUNK_BYTES) {
-                var _ = file.read(chunk.clear().limit((int) Math.min(CHUNK_BYTES, length - offset)), offset);
-                digest.update(chunk.flip());
-            }
-            var expected = new byte[HASH_BYTES];
-            var _ = file.read(ByteBuffer.wrap(expected), length);
-            if (!Arrays.equals(expected, digest.digest())) {
+            if (!Arrays.equals(storedHash(file::read, length), hash(file::read, length))) {
                 throw new CorruptionException(path, -1, "wrong checksum of a snapshot");
             }
         }
+    }
+
+    /// Starts to load what [#sha256(long)] needs for so many bytes, in the background.
+    public static void prepareHash(long bytes) {
+        if (bytes >= NATIVE_HASH_BYTES) {
+            var _ = Background.start("native hash", () -> sha256(bytes));
+        }
+    }
+
+    /// Returns the SHA-256 that is quickest for so many bytes.
+    public static MessageDigest sha256(long bytes) {
+        if (bytes >= NATIVE_HASH_BYTES) {
+            // A failure only makes the hash slower.
+            var _ = NativeCrypto.install(NativeCrypto.Scope.SIGNATURES_AND_DATA);
+        }
+        return sha256();
     }
 
     public static MessageDigest sha256() {

@@ -8,14 +8,18 @@ import java.util.Arrays;
 /// Passes a snapshot through, and checks it against the SHA-256 at its end. Confined to one thread.
 public final class SnapshotStream extends InputStream {
     private final InputStream in;
-    private final MessageDigest digest = SnapshotFile.sha256();
+    private final MessageDigest digest;
 
     /// The last bytes read, which are not in the digest because they may be the hash.
     private byte[] tail = new byte[0];
 
     private long size;
 
-    public SnapshotStream(InputStream in) {
+    /// Creates a stream.
+    ///
+    /// @param expectedBytes selects the implementation of the hash
+    public SnapshotStream(InputStream in, long expectedBytes) {
+        this.digest = SnapshotFile.sha256(expectedBytes);
         this.in = in;
     }
 
@@ -43,11 +47,7 @@ public final class SnapshotStream extends InputStream {
     ///
     /// @throws IOException if the hash is missing or wrong
     public void checkHash() throws IOException {
-        if (!SnapshotFile.hasHash(size)) {
-            throw new IOException("sha256 checksum not found [bytes: " + size + "]");
-        }
-        if (!MessageDigest.isEqual(digest.digest(), tail)) {
-            throw new IOException("the received snapshot does not match its sha256 checksum [bytes: " + size + "]");
-        }
+        SnapshotFile.requireHash(size);
+        SnapshotFile.requireEqual(digest.digest(), tail, size);
     }
 }

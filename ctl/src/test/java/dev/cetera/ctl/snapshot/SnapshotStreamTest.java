@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 final class SnapshotStreamTest {
     private static void check(byte[] snapshot) throws IOException {
-        var stream = new SnapshotStream(new ByteArrayInputStream(snapshot));
+        var stream = new SnapshotStream(new ByteArrayInputStream(snapshot), 0);
         assertThat(stream.read()).isEqualTo(snapshot[0] & 0xff);
         assertThat(stream.readAllBytes()).isEqualTo(Arrays.copyOfRange(snapshot, 1, snapshot.length));
         stream.checkHash();

@@ -17,7 +17,6 @@ import dev.cetera.ctl.snapshot.BackendCheck;
 import dev.cetera.ctl.snapshot.KeyHistory;
 import dev.cetera.ctl.snapshot.SnapshotFile;
 import dev.cetera.ctl.snapshot.SnapshotStatus;
-import dev.cetera.ctl.snapshot.SnapshotStream;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.golang.GoHumanize;
@@ -167,14 +166,14 @@ public final class SnapshotCommands {
     private static String receive(Session session, FileChannel out, V2KeysWarning v2Keys)
             throws CommandException, IOException {
         try (var snapshot = maintenance(session).snapshot()) {
-            var stream = new SnapshotStream(snapshot);
             var chunk = new byte[CHUNK_BYTES];
-            int count = stream.read(chunk);
+            int count = snapshot.read(chunk);
+            SnapshotFile.prepareHash(snapshot.remaining());
             session.log("clientv3: opened snapshot stream; downloading");
             v2Keys.ask(snapshot);
             try (var progress = session.progress(
                     ProgressBar.Visibility.DELAYED, Math.max(1, count + snapshot.remaining()), GoHumanize::bytes)) {
-                for (; count >= 0; count = stream.read(chunk)) {
+                for (; count >= 0; count = snapshot.read(chunk)) {
                     for (var bytes = ByteBuffer.wrap(chunk, 0, count); bytes.hasRemaining(); ) {
                         var _ = out.write(bytes);
                     }
@@ -182,8 +181,7 @@ public final class SnapshotCommands {
                 }
             }
             session.log("clientv3: completed snapshot read; closing");
-            stream.checkHash();
-            out.force(true);
+            SnapshotFile.checkAndSync(out);
             return snapshot.storageVersion();
         }
     }
@@ -197,13 +195,12 @@ public final class SnapshotCommands {
             var path = stored == null ? existingFile(session) : Path.of(stored.name());
             var disk = stored == null ? Disk.real() : stored.download(StoreFlags.decryption(session));
             BackendCheck.require(disk, path, session.arg(0));
-            var status = SnapshotStatus.of(disk, path);
-            var scratch = session.terminal().temporaryDirectory();
-            long keys = showStorageVersion ? KeyHistory.liveKeys(disk, path, scratch) : status.totalKeys();
+            var count = showStorageVersion ? SnapshotStatus.Count.LIVE_KEYS : SnapshotStatus.Count.ENTRIES;
+            var status = SnapshotStatus.of(disk, path, count, session.terminal().temporaryDirectory());
             session.print(SnapshotPrinter.status(
                     status.hash(),
                     status.revision(),
-                    keys,
+                    status.totalKeys(),
                     status.totalSize(),
                     showStorageVersion ? status.storageVersion() : null));
         } catch (NoSuchFileException e) {
@@ -267,6 +264,7 @@ public final class SnapshotCommands {
         if (!Files.exists(source)) {
             throw new CommandException(ExitCode.INVALID_INPUT, "open " + source + ": no such file or directory");
         }
+        SnapshotFile.prepareHash(Files.size(source));
         try (var progress = session.progress(
                         ProgressBar.Visibility.DELAYED, Math.max(1, Files.size(source)), GoHumanize::bytes);
                 var in = Files.newInputStream(source)) {

@@ -12,8 +12,10 @@ import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.snapshot.SnapshotStream;
 import dev.cetera.disk.Disk;
 import dev.cetera.golang.GoStrconv;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.regex.Pattern;
@@ -50,12 +52,11 @@ record StoredSnapshot(Session session, ObjectStore store, String name) {
 
     /// Stores a member's snapshot. An incomplete one never gets the name.
     void save(Snapshot snapshot, Encryption encryption, V2KeysWarning v2Keys) throws CommandException, IOException {
-        var stream = new SnapshotStream(snapshot);
-        int firstByte = stream.read();
+        var start = new ByteArrayInputStream(snapshot.readNBytes(1));
+        var stream = new SnapshotStream(new SequenceInputStream(start, snapshot), snapshot.remaining());
         session.log("clientv3: opened snapshot stream; downloading");
         v2Keys.ask(snapshot);
         store.put(name, snapshot.remaining(), encryption.encrypt(out -> {
-            out.write(firstByte);
             var _ = stream.transferTo(out);
             session.log("clientv3: completed snapshot read; closing");
             stream.checkHash();
