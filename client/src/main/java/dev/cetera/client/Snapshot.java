@@ -27,12 +27,16 @@ import org.jspecify.annotations.Nullable;
 public final class Snapshot extends InputStream {
     private static final int MAX_ATTEMPTS = 100;
 
+    /// Each request wakes the connection's thread. At most twice as many chunks, of 32 KiB each, wait to be read.
+    private static final int REQUESTED_CHUNKS = 16;
+
     private final BlockingQueue<Chunk> chunks = new LinkedBlockingQueue<>();
     private final CallInvoker calls;
     private volatile @Nullable StreamCall<SnapshotRequest, SnapshotResponse> stream;
     private volatile boolean canceled;
     private volatile boolean hasReceivedData;
     private int attempts;
+    private long takenChunks;
     private int reauthentications;
     private ByteString currentChunk = ByteString.EMPTY;
     private int position;
@@ -42,7 +46,10 @@ public final class Snapshot extends InputStream {
 
     /// A chunk of data, or the end of the stream: normal, or with a failure.
     private record Chunk(
-            ByteString bytes, boolean isLast, @Nullable EtcdException error) {}
+            ByteString bytes,
+            long remainingBytes,
+            boolean isLast,
+            @Nullable EtcdException error) {}
 
     private Snapshot(CallInvoker calls) {
         this.calls = calls;
@@ -139,10 +146,11 @@ public final class Snapshot extends InputStream {
             }
             isEof = chunk.isLast;
             currentChunk = chunk.bytes;
+            remainingBytes = chunk.remainingBytes;
             position = 0;
             var currentStream = stream;
-            if (currentStream != null) {
-                currentStream.request(1);
+            if (currentStream != null && ++takenChunks % REQUESTED_CHUNKS == 0) {
+                currentStream.request(REQUESTED_CHUNKS);
             }
         }
         return true;
@@ -160,7 +168,7 @@ public final class Snapshot extends InputStream {
     private final class ResponseListener implements StreamCall.Listener<SnapshotRequest, SnapshotResponse> {
         @Override
         public void onOpen(StreamCall<SnapshotRequest, SnapshotResponse> openedStream, String endpoint) {
-            openedStream.request(1);
+            openedStream.request(2 * REQUESTED_CHUNKS);
             openedStream.send(SnapshotRequest.getDefaultInstance());
             openedStream.halfClose();
         }
@@ -169,17 +177,16 @@ public final class Snapshot extends InputStream {
         public void onMessage(StreamCall<SnapshotRequest, SnapshotResponse> sourceStream, SnapshotResponse response) {
             stream = sourceStream; // the first response can arrive before openStream has stored it
             hasReceivedData = true;
-            remainingBytes = response.getRemainingBytes();
             if (!response.getVersion().isEmpty()) {
                 storageVersion = response.getVersion();
             }
-            chunks.add(new Chunk(response.getBlob(), false, null));
+            chunks.add(new Chunk(response.getBlob(), response.getRemainingBytes(), false, null));
         }
 
         @Override
         public void onClose(StreamCall<SnapshotRequest, SnapshotResponse> closedStream, @Nullable CallFailure failure) {
             if (failure == null) {
-                chunks.add(new Chunk(ByteString.EMPTY, true, null));
+                chunks.add(new Chunk(ByteString.EMPTY, 0, true, null));
                 return;
             }
             var error = EtcdException.from(failure);
@@ -188,7 +195,7 @@ public final class Snapshot extends InputStream {
             if (retryable && !hasReceivedData && attempts < MAX_ATTEMPTS && !canceled) {
                 openStream(closedStream);
             } else {
-                chunks.add(new Chunk(ByteString.EMPTY, true, error));
+                chunks.add(new Chunk(ByteString.EMPTY, 0, true, error));
             }
         }
     }
