@@ -1,5 +1,6 @@
 package dev.cetera.client.transport;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import dev.cetera.client.call.CallFailure;
 import dev.cetera.client.call.CallSettings;
 import dev.cetera.client.call.RetryPolicy;
@@ -192,7 +193,7 @@ final class UnaryCall<Q, A> {
         sentNanos = System.nanoTime();
         var tracer = new HeadersTracer();
         var options = target.options()
-                .withExecutor(transport.executor())
+                .withExecutor(settings.isInline() ? MoreExecutors.directExecutor() : transport.executor())
                 .withMaxInboundMessageSize(transport.config().maxReceiveBytes())
                 .withStreamTracerFactory(tracer);
         var timeout = settings.timeout();

@@ -11,6 +11,7 @@ import dev.cetera.endpoint.EndpointAddress;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// Timeouts are [Countdown]s, whose end is not known in advance. A call therefore has no gRPC deadline, and is canceled
 /// when its time is up.
 public final class Rpc implements AutoCloseable {
+    private static final CallSettings INLINE = CallSettings.DEFAULTS.inline();
 
     private final RawClient client;
     private final ExecutorService executor;
@@ -129,6 +131,38 @@ public final class Rpc implements AutoCloseable {
     /// @throws RpcException at the timeout
     public static <A> A awaitWithin(Future<A> call, @Nullable Duration timeout) {
         return await(call, countdown(timeout));
+    }
+
+    /// Makes calls that are not idempotent, each after the response to the last, without a timeout. The connection's
+    /// own thread sends each, because switching to this one and back would take longer than the call.
+    ///
+    /// @param onResponse must not block
+    /// @throws RpcException at the first failure, after which no call is made
+    public <Q, A> void callInOrder(MethodDescriptor<Q, A> method, List<Q> requests, Runnable onResponse) {
+        var result = new CompletableFuture<Boolean>();
+        sendNext(method, requests.iterator(), onResponse, result);
+        var _ = await(result, null);
+    }
+
+    private <Q, A> void sendNext(
+            MethodDescriptor<Q, A> method,
+            Iterator<Q> requests,
+            Runnable onResponse,
+            CompletableFuture<Boolean> result) {
+        if (result.isDone() || !requests.hasNext()) {
+            result.complete(true);
+            return;
+        }
+        var _ = client.call(method, requests.next(), RetryPolicy.IF_NOT_SENT, INLINE, RpcException::new)
+                .thenRun(() -> {
+                    onResponse.run();
+                    sendNext(method, requests, onResponse, result);
+                })
+                .whenComplete((_, failure) -> {
+                    if (failure != null) {
+                        result.completeExceptionally(failure);
+                    }
+                });
     }
 
     /// Calls one endpoint.

@@ -318,6 +318,11 @@ public final class Session implements AutoCloseable {
         return NO_RESPONSE_ERRORS.stream().anyMatch(message::contains) ? diagnoseConnections() : List.of();
     }
 
+    /// Includes the endpoints of another cluster in the diagnoses.
+    public void diagnoseAlso(Target other) {
+        targets.add(other);
+    }
+
     /// Returns one diagnosis per endpoint that cannot be reached. Another thread may call this once all connections
     /// are open.
     public List<String> diagnoseConnections() throws InterruptedException {

@@ -1,17 +1,23 @@
 package dev.cetera.ctl.command.kv;
 
-import dev.cetera.client.Client;
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RequestOp;
+import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.client.EtcdException;
-import dev.cetera.client.GetOption;
 import dev.cetera.client.Key;
 import dev.cetera.client.KeyRange;
-import dev.cetera.client.Op;
-import dev.cetera.client.Txn;
+import dev.cetera.client.KeyValue;
 import dev.cetera.client.WatchBatch;
+import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.client.mirror.Mirror;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.line.Flags;
+import dev.cetera.ctl.print.RangeEnds;
 import dev.cetera.ctl.rpc.Rpc;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.rpc.Target;
@@ -51,7 +57,7 @@ public final class MirrorCommand {
             Flag.text("dest-cacert", "", "CA bundle for verifying the destination's certificates"),
             Flag.bool("dest-insecure-transport", true, "allow connections to the destination without TLS"));
 
-    private final Client destination;
+    private final Rpc destination;
     private final int prefixLength;
     private final Key newPrefix;
     /// The maximum number of operations per transaction; 0 for no limit.
@@ -59,7 +65,7 @@ public final class MirrorCommand {
 
     private final AtomicLong copiedKeys = new AtomicLong();
 
-    private MirrorCommand(Client destination, Key prefix, Key newPrefix, long maxTxnOps) {
+    private MirrorCommand(Rpc destination, Key prefix, Key newPrefix, long maxTxnOps) {
         this.maxTxnOps = maxTxnOps;
         this.destination = destination;
         this.prefixLength = prefix.length();
@@ -79,7 +85,9 @@ public final class MirrorCommand {
                         : prefix;
         long maxTxnOps = flags.number("max-txn-ops");
         session.require(maxTxnOps >= 0, "--max-txn-ops must not be negative");
-        var destination = session.client(destinationTarget(session));
+        var destinationTarget = destinationTarget(session);
+        session.diagnoseAlso(destinationTarget);
+        var destination = session.connect(destinationTarget);
         var source = session.client();
         var mirror = new MirrorCommand(destination, prefix, newPrefix, maxTxnOps);
         var _ = Thread.ofVirtual().name("mirror-count").start(() -> mirror.reportProgress(session));
@@ -97,6 +105,8 @@ public final class MirrorCommand {
             }
         } catch (EtcdException e) {
             throw new CommandException(ExitCode.ERROR, RpcException.goMessage(e));
+        } catch (RpcException e) {
+            throw new CommandException(ExitCode.ERROR, e.getMessage());
         }
     }
 
@@ -127,11 +137,16 @@ public final class MirrorCommand {
 
     private void copy(Mirror mirror) {
         mirror.base(page -> {
-            for (var keyValue : page.kvs()) {
-                destination.kv().put(destinationKey(keyValue.key()), keyValue.value());
-                copiedKeys.incrementAndGet();
-            }
+            var puts = page.kvs().stream().map(this::put).toList();
+            destination.callInOrder(KVGrpc.getPutMethod(), puts, copiedKeys::incrementAndGet);
         });
+    }
+
+    private PutRequest put(KeyValue keyValue) {
+        return PutRequest.newBuilder()
+                .setKey(destinationKey(keyValue.key()))
+                .setValue(ByteString.copyFrom(keyValue.value().buffer()))
+                .build();
     }
 
     /// Reports the keys that only the destination has, such as those that the source deleted while no mirror ran. Each
@@ -140,18 +155,22 @@ public final class MirrorCommand {
     private void reportCopy(Session session, long revision) {
         var copied = "Copied " + copiedKeys.get() + " keys at revision " + revision + ". ";
         try {
-            var call = destination
-                    .kv()
-                    .async()
-                    .get(Op.get(KeyRange.prefix(newPrefix), GetOption.DEFAULTS.withCountOnly()));
-            long count = Rpc.awaitWithin(call, session.timeout()).count();
+            var prefix = ByteString.copyFrom(newPrefix.buffer());
+            var request = RangeRequest.newBuilder()
+                    .setKey(RangeEnds.prefixStart(prefix))
+                    .setRangeEnd(RangeEnds.prefixEnd(prefix))
+                    .setCountOnly(true)
+                    .build();
+            long count = destination
+                    .call(KVGrpc.getRangeMethod(), request, RetryPolicy.ALWAYS, session.timeout())
+                    .getCount();
             long surplus = Math.max(0, count - copiedKeys.get());
             session.warn(copied + "Keys that only the destination has: " + surplus + ".");
             if (surplus > 0) {
                 session.warn("Warning: the mirror does not delete them. They are missed deletes, or keys of other"
                         + " writers" + (newPrefix.isEmpty() ? " anywhere in the destination." : " under its prefix."));
             }
-        } catch (EtcdException | RpcException e) {
+        } catch (RpcException e) {
             session.warn(copied + "Cannot count the keys that only the destination has: " + e.getMessage());
         }
     }
@@ -165,29 +184,36 @@ public final class MirrorCommand {
     }
 
     private void replay(WatchBatch batch) {
-        var ops = new ArrayList<Op>();
+        var ops = new ArrayList<RequestOp>();
         long revision = 0;
         for (var event : batch.events()) {
             if (event.kv().modRevision() != revision || ops.size() == maxTxnOps) {
                 commit(ops);
                 revision = event.kv().modRevision();
             }
-            var key = destinationKey(event.kv().key());
-            ops.add(event.isPut() ? Op.put(key, event.kv().value()) : Op.delete(key));
+            var op = RequestOp.newBuilder();
+            if (event.isPut()) {
+                op.setRequestPut(put(event.kv()));
+            } else {
+                op.setRequestDeleteRange(DeleteRangeRequest.newBuilder()
+                        .setKey(destinationKey(event.kv().key())));
+            }
+            ops.add(op.build());
         }
         commit(ops);
     }
 
-    private void commit(List<Op> ops) {
+    private void commit(List<RequestOp> ops) {
         if (!ops.isEmpty()) {
-            destination.kv().commit(Txn.of(ops.toArray(new Op[0])));
+            var txn = TxnRequest.newBuilder().addAllSuccess(ops).build();
+            var _ = destination.call(KVGrpc.getTxnMethod(), txn, RetryPolicy.IF_NOT_SENT, null);
             copiedKeys.addAndGet(ops.size());
             ops.clear();
         }
     }
 
-    private Key destinationKey(Key key) {
-        return newPrefix.plus(key.without(prefixLength));
+    private ByteString destinationKey(Key key) {
+        return ByteString.copyFrom(newPrefix.plus(key.without(prefixLength)).buffer());
     }
 
     private void reportProgress(Session session) {

@@ -3,7 +3,9 @@ package dev.cetera.lab.interop.ctl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.client.Client;
+import dev.cetera.client.Key;
 import dev.cetera.client.KeyRange;
+import dev.cetera.client.KeyValue;
 import dev.cetera.client.Op;
 import dev.cetera.client.Txn;
 import dev.cetera.config.Config;
@@ -29,8 +31,7 @@ class MirrorCommandTest {
         return client.kv().get(KeyRange.prefix(prefix)).count();
     }
 
-    @Test
-    void aLargeDeleteIsMirroredAndAMissedOneIsReported() throws Exception {
+    private String startMember() throws Exception {
         var config = Config.ofFlags(
                 "--data-dir=" + scope.directory().resolve("data"),
                 "--unsafe-no-fsync",
@@ -39,7 +40,27 @@ class MirrorCommandTest {
                 "--advertise-client-urls=http://127.0.0.1:0");
         var member = scope.closing(Cetera.start(config, cause -> System.err.println("the member stopped: " + cause)));
         member.awaitServing(TIMEOUT.toMillis());
-        var endpoint = "http://127.0.0.1:" + member.clientAddresses().getFirst().getPort();
+        return "http://127.0.0.1:" + member.clientAddresses().getFirst().getPort();
+    }
+
+    @Test
+    void theFirstCopyEndsAtAKeyThatTheDestinationRefuses() throws Exception {
+        var endpoint = startMember();
+        var client = scope.closing(Client.connect(endpoint));
+        client.kv().commit(Txn.of(Op.put("f/a", "v"), Op.put("f/b", "v".repeat(1_560_000)), Op.put("f/c", "v")));
+        var longPrefix = "t".repeat(20_000);
+
+        var result = new CommandLines(endpoint, scope.directory())
+                .ceteractl(Line.of("make-mirror --prefix=f/ --dest-prefix=" + longPrefix + " " + endpoint));
+
+        assertThat(result.code()).isOne();
+        assertThat(result.err()).isEqualTo("Error: etcdserver: request is too large\n");
+        assertThat(count(client, longPrefix)).isOne();
+    }
+
+    @Test
+    void aLargeDeleteIsMirroredAndAMissedOneIsReported() throws Exception {
+        var endpoint = startMember();
         var client = scope.closing(Client.connect(endpoint));
         for (var half : new String[] {"from/a", "from/b"}) {
             client.kv()
@@ -54,6 +75,14 @@ class MirrorCommandTest {
         var thread = Thread.ofPlatform().daemon().start(mirror);
         try {
             Await.await("the copy", TIMEOUT, () -> count(client, "to/") == 131);
+            var copies = client.kv()
+                    .get(KeyRange.between(Key.of("to/a"), Key.of("to/c")))
+                    .kvs();
+            assertThat(copies)
+                    .map(KeyValue::modRevision)
+                    .hasSize(130)
+                    .isSorted()
+                    .doesNotHaveDuplicates();
             client.kv().delete(KeyRange.prefix("from/"));
             Await.await("the delete", TIMEOUT, () -> count(client, "to/") == 1 || mirror.isDone());
         } finally {
