@@ -234,13 +234,18 @@ add_backup_jars() {
   esac
 }
 
-# Adds a small young generation to `jvm` if the arguments $@ may be those of `export`, `history` or `space` with a file.
-# Their garbage would otherwise fill a young generation that is sized by the machine's memory.
-limit_garbage() {
+# Adds options to `jvm` if the arguments $@ may be those of a command that works for seconds. Call it after `use_cache`, so
+# that one cache serves all commands. C2 gains such a command nothing: it would compile for as long as the command runs.
+tune_for_bulk() {
   case " $* " in
     *' backup '*) ;;
-    *' --from '* | *' --from='*) jvm+=(-Xmn4m) ;;
+    # Their garbage would fill a young generation that is sized by the machine's memory, and each new page costs a fault.
+    *' --from '* | *' --from='* | *' snapshot '* | *' hashkv '*) jvm+=(-Xmn4m) ;;
+    *' make-mirror '*) ;;
+    *) return 0 ;;
   esac
+  # The JVM's default thresholds for C1.
+  tune -XX:Tier3InvocationThreshold=200 -XX:Tier3MinInvocationThreshold=100 -XX:Tier3CompileThreshold=2000
 }
 
 # Does for the JVM what Go's runtime does or tolerates.
