@@ -19,8 +19,9 @@
 //	objects N                 creates the N Lease objects that overwrite and update write, beside one watcher
 //	overwrite CLIENTS COUNT   puts them in random order
 //	update CLIENTS COUNT      the same by a transaction on the last revision; the watcher gets previous values
-//	KIND CLIENTS BYTES MILLIS repeats one of read, write, renew, lock and reconnect; BYTES is the size of the value
-//	                          of read and write
+//	fill N BYTES              writes N keys with values of this size, each twice
+//	KIND CLIENTS BYTES MILLIS repeats one of read, write, renew, lock, reconnect, hash, snapshot and login; BYTES is
+//	                          the size of the value of read and write, and login enables authentication
 //
 // After each it prints the number of operations, the elapsed seconds and the 99th percentile of the latency in
 // milliseconds. The first failure goes to standard error and ends the program with exit code 1.
@@ -108,6 +109,8 @@ func (g *generator) run(line string, results *recorder) error {
 		return closedLoop(g.connections, args[0], args[1], millis(args[2]), results, g.keys.put)
 	case name == "get" && len(args) == 3:
 		return closedLoop(g.connections, args[0], args[1], millis(args[2]), results, g.keys.get)
+	case name == "fill" && len(args) == 2 && args[0] > 0:
+		return fill(g.connections[0], args[0], args[1], results)
 	case name == "objects" && len(args) == 1 && args[0] > 0:
 		return g.leases.create(g.connections, args[0], results)
 	case (name == "overwrite" || name == "update") && len(args) == 2 && args[1] > 0:

@@ -49,6 +49,12 @@ func (g *generator) prepare(
 		}, err
 	case "reconnect":
 		return g.reconnect, nil
+	case "hash":
+		return g.hash, nil
+	case "snapshot":
+		return download, nil
+	case "login":
+		return login, enableAuth(ctx, client)
 	case "lock":
 		return contendedLock(ctx, client, clients)
 	}

@@ -3,7 +3,6 @@ package dev.cetera.lab.compare;
 import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.lab.load.ProcessFigures;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// Measures `endpoint health`: of etcdctl 3.7 on etcd, and of each build's own command line on Cetera. Stateless.
@@ -27,18 +26,10 @@ final class CommandLineSuite {
         return ReferencePrograms.path("etcdctl-3.7", "etcdctl");
     }
 
-    /// Returns the command line beside the server. A package has `etcdctl`, and a checkout only `ceteractl`.
-    private static Path executable(Run run) {
-        if (run.isEtcd()) {
-            return goEtcdctl();
-        }
-        var etcdctl = Path.of(run.program().command().getFirst()).resolveSibling("etcdctl");
-        return Files.exists(etcdctl) ? etcdctl : etcdctl.resolveSibling("ceteractl");
-    }
-
     /// Runs a command once, which may train an AOT cache and warms up the member.
     private static ProcessBuilder prepare(Run run, String... arguments) throws IOException, InterruptedException {
-        var program = run.commandLine(executable(run), run.cluster().member(0)).withFlags(arguments);
+        var program =
+                run.commandLine(run.tool("etcdctl"), run.cluster().member(0)).withFlags(arguments);
         var builder = new ProcessBuilder(program.command())
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.INHERIT);

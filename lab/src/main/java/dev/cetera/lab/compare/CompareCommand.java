@@ -33,7 +33,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         usageHelpWidth = 110,
         description = "Measures the steady state, startup, puts and gets, a delayed network,"
-                + " Kubernetes and the command line, with load from"
+                + " Kubernetes, the command line and bulk jobs, with load from"
                 + " etcd's Go client. Prints medians and ranges as a Markdown table.",
         mixinStandardHelpOptions = true)
 public final class CompareCommand implements Callable<Integer> {

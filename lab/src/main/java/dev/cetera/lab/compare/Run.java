@@ -3,8 +3,10 @@ package dev.cetera.lab.compare;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.lab.load.ProcessFigures;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// One run of a suite on one server. Not thread-safe.
@@ -16,6 +18,15 @@ record Run(String title, Program program, Cluster cluster, double startSeconds, 
     /// Returns whether the server is Go etcd rather than a build of Cetera.
     boolean isEtcd() {
         return program.name().startsWith("etcd");
+    }
+
+    /// Returns `etcdctl` or `etcdutl` of the server. A package has both, and a checkout only `ceteractl`.
+    Path tool(String name) {
+        if (isEtcd()) {
+            return ReferencePrograms.path("etcdctl-3.7", name);
+        }
+        var packaged = Path.of(program.command().getFirst()).resolveSibling(name);
+        return Files.exists(packaged) ? packaged : packaged.resolveSibling("ceteractl");
     }
 
     /// Returns a program that accepts etcdctl's flags, with those that connect it to one member.

@@ -20,7 +20,9 @@ enum Suite {
     FIRST_IDLE("1 member", 1, Links.PLAINTEXT, FirstMinuteSuite::measureIdle),
     LEASES("3 members, TLS, half a core each", 3, Links.MUTUAL_TLS, LeaseSuite::measure),
     APISERVER("kube-apiserver, TLS", 1, Links.MUTUAL_TLS, ApiServerSuite::measure),
-    HEALTH_TLS("Command line, TLS", 1, Links.MUTUAL_TLS, CommandLineSuite::measure);
+    HEALTH_TLS("Command line, TLS", 1, Links.MUTUAL_TLS, CommandLineSuite::measure),
+    BULK("200,000 keys", 1, Links.PLAINTEXT, BulkSuite::measure),
+    MAINTENANCE("200,000 keys written twice, TLS", 1, Links.MUTUAL_TLS, MaintenanceSuite::measure);
 
     enum Links {
         PLAINTEXT,

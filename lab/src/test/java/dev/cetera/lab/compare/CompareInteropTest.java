@@ -34,13 +34,15 @@ class CompareInteropTest {
                         "first-tls",
                         "first-idle",
                         "health-tls",
+                        "bulk",
+                        "maintenance",
                         "--rounds=1",
                         "--scale=0.01",
                         "--dir=" + dir);
 
         assertThat(code).isZero();
         assertThat(out.toString().lines().skip(2))
-                .hasSize(110)
+                .hasSize(140)
                 .allMatch(row -> row.matches("\\| [^|]+ \\| [\\d,.]+ \\| - \\|"))
                 .anyMatch(row -> row.matches("\\| 3 members: gets per second, after 50,000 \\| [1-9].*"));
     }
