@@ -241,6 +241,8 @@ tune_for_bulk() {
     *' backup '*) ;;
     # Their garbage would fill a young generation that is sized by the machine's memory, and each new page costs a fault.
     *' --from '* | *' --from='* | *' snapshot '* | *' hashkv '*) jvm+=(-Xmn4m) ;;
+    # The same, with room for a transaction of the copy.
+    *' defrag '*--data-dir*) jvm+=(-Xmn16m) ;;
     *' make-mirror '*) ;;
     *) return 0 ;;
   esac
