@@ -54,7 +54,8 @@ final class WorkerPools {
         longReadPool = Executors.newCachedThreadPool(threadFactory("worker")); // the scheduler bounds its threads
         longReadExecutor =
                 BlockingExecutor.forScans(new ScanScheduler(longReadPool, threads, MAX_WAITING), onFatalError);
-        // A hash occupies a core for tens of milliseconds. Half of the cores stay free for other work.
+        // A hash occupies a core for tens of milliseconds. Half of the cores stay free for other work. More threads
+        // at a low priority would use up a container's CPU quota, and a starved one would hold up each safepoint.
         int passwordThreads = Math.max(1, threads / 2);
         passwordPool = new ThreadPoolExecutor(
                 passwordThreads,

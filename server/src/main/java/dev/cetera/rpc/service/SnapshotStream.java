@@ -36,11 +36,9 @@ import org.jspecify.annotations.Nullable;
 final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotResponse> {
     static final int CHUNK_BYTES = 32 * 1024;
 
-    /// The sender pauses when this much is unsent. Each pause costs two switches between it and the event loop.
-    private static final int READY_BYTES = 8 * CHUNK_BYTES;
-
-    /// What a download holds outside the socket: its own chunk, and those in grpc-java.
-    private static final int HELD_BYTES = READY_BYTES + 2 * CHUNK_BYTES;
+    /// What a download holds outside the socket: its own chunk, and two in grpc-java. With more in flight, a download
+    /// on two cores takes two thirds of the time, but other clients' p99 meanwhile rises by a fifth.
+    private static final int HELD_BYTES = 3 * CHUNK_BYTES;
 
     private static final Log LOG = Log.of("etcdserver/api/v3rpc");
 
@@ -62,7 +60,6 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
     @Override
     public ServerCall.Listener<InputStream> startCall(
             ServerCall<InputStream, SnapshotResponse> call, Metadata metadata) {
-        call.setOnReadyThreshold(READY_BYTES);
         call.request(1); // the request has no fields, so it is not parsed
         return new Download(call, metadata);
     }
