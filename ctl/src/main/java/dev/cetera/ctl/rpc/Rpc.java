@@ -136,11 +136,11 @@ public final class Rpc implements AutoCloseable {
     /// Makes calls that are not idempotent, each after the response to the last, without a timeout. The connection's
     /// own thread sends each, because switching to this one and back would take longer than the call.
     ///
-    /// @param onResponse must not block
+    /// @param requests must not block, nor must `onResponse`
     /// @throws RpcException at the first failure, after which no call is made
-    public <Q, A> void callInOrder(MethodDescriptor<Q, A> method, List<Q> requests, Runnable onResponse) {
+    public <Q, A> void callInOrder(MethodDescriptor<Q, A> method, Iterator<Q> requests, Runnable onResponse) {
         var result = new CompletableFuture<Boolean>();
-        sendNext(method, requests.iterator(), onResponse, result);
+        sendNext(method, requests, onResponse, result);
         var _ = await(result, null);
     }
 

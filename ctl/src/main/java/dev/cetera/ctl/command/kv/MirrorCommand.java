@@ -137,7 +137,7 @@ public final class MirrorCommand {
 
     private void copy(Mirror mirror) {
         mirror.base(page -> {
-            var puts = page.kvs().stream().map(this::put).toList();
+            var puts = page.kvs().stream().map(this::put).iterator();
             destination.callInOrder(KVGrpc.getPutMethod(), puts, copiedKeys::incrementAndGet);
         });
     }
