@@ -40,6 +40,11 @@ public final class Snapshot implements Closeable {
         return new Snapshot(Bolt.view(disk, path), NO_GENERATION);
     }
 
+    /// Opens a snapshot of a transaction's commit, without mapping the file again. The caller must close both.
+    public static Snapshot of(ReadTx tx) {
+        return new Snapshot(tx.duplicate(), NO_GENERATION);
+    }
+
     /// Opens another snapshot of the same commit. The caller must close it.
     public Snapshot duplicate() {
         return new Snapshot(tx.duplicate(), generation);

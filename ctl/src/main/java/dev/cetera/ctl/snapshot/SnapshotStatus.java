@@ -1,5 +1,6 @@
 package dev.cetera.ctl.snapshot;
 
+import java.nio.ByteBuffer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.cetera.bolt.Bolt;
@@ -8,7 +9,6 @@ import dev.cetera.disk.Disk;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.MetaKey;
 import dev.cetera.schema.RecordCheck;
-import dev.cetera.schema.Revision;
 import dev.cetera.schema.Snapshot;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -51,7 +51,7 @@ public record SnapshotStatus(long hash, long revision, long totalKeys, long tota
                 throw new IOException("snapshot file integrity check failed. " + errors.size() + " errors found.\n"
                         + String.join("\n", errors));
             }
-            try (var backend = Snapshot.of(disk, file)) {
+            try (var backend = Snapshot.of(tx)) {
                 RecordCheck.verify(backend);
             }
             return reader.await();
@@ -77,11 +77,11 @@ public record SnapshotStatus(long hash, long revision, long totalKeys, long tota
                 crc.update(value);
                 keys++;
                 if (isKeyBucket) {
-                    KeyHistory.requireRevision(tx.path(), key);
-                    revision = Revision.mainOf(key);
                     if (rows != null) {
+                        KeyHistory.requireRevision(tx.path(), key);
                         rows.add(key, value);
                     }
+                    revision = ByteBuffer.wrap(key).getLong();
                 }
             }
         }
