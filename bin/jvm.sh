@@ -237,15 +237,19 @@ add_backup_jars() {
 # Adds options to `jvm` if the arguments $@ may be those of a command that works for seconds. Call it after `use_cache`, so
 # that one cache serves all commands. C2 gains such a command nothing: it would compile for as long as the command runs.
 tune_for_bulk() {
+  local young=
   case " $* " in
     *' backup '*) ;;
     # Their garbage would fill a young generation that is sized by the machine's memory, and each new page costs a fault.
-    *' --from '* | *' --from='* | *' snapshot '* | *' hashkv '*) jvm+=(-Xmn4m) ;;
+    *' --from '* | *' --from='* | *' snapshot '* | *' hashkv '*) young=4m ;;
     # The same, with room for a transaction of the copy.
-    *' defrag '*--data-dir*) jvm+=(-Xmn16m) ;;
+    *' defrag '*--data-dir*) young=16m ;;
     *' make-mirror '*) ;;
     *) return 0 ;;
   esac
+  # The JVM does not start with a young generation that fills the user's heap.
+  case $users_options in *-Xm[nx]* | *MaxHeapSize=* | *NewSize=*) young= ;; esac
+  [ -z "$young" ] || jvm+=("-Xmn$young")
   # The JVM's default thresholds for C1.
   tune -XX:Tier3InvocationThreshold=200 -XX:Tier3MinInvocationThreshold=100 -XX:Tier3CompileThreshold=2000
 }
