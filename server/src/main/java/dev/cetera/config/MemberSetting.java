@@ -31,7 +31,7 @@ public final class MemberSetting {
     static final FlagGroup MEMBER = new FlagGroup();
     static final Setting<String> NAME =
             MEMBER.text("name", "default", "Human-readable name of this member, unique in its cluster.");
-    static final Setting<String> DATA_DIR = MEMBER.text("data-dir", "", "Path to the data directory.");
+    public static final Setting<String> DATA_DIR = MEMBER.text("data-dir", "", "Path to the data directory.");
     static final Setting<String> WAL_DIR =
             MEMBER.text("wal-dir", "", "Path to a dedicated WAL directory, instead of the one in the data directory.");
     static final Setting<Long> SNAPSHOT_COUNT = MEMBER.unsigned(

@@ -13,7 +13,7 @@ public final class PathCheck {
 
     public static void run(Config config) throws IOException {
         var dataDir = Path.of(config.dataDir());
-        boolean isNamed = config.settings().isSet("data-dir");
+        boolean isNamed = config.settings().isSet(MemberSetting.DATA_DIR);
         NewPaths.check(isNamed ? "--data-dir" : "the data directory, which is named after --name,", dataDir);
         var walDir = config.walDir();
         // While autopilot repairs a member, its WAL directory is empty.

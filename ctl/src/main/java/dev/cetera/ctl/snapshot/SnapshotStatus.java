@@ -1,6 +1,5 @@
 package dev.cetera.ctl.snapshot;
 
-import java.nio.ByteBuffer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.cetera.bolt.Bolt;
@@ -11,6 +10,7 @@ import dev.cetera.schema.MetaKey;
 import dev.cetera.schema.RecordCheck;
 import dev.cetera.schema.Snapshot;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
