@@ -24,7 +24,6 @@ public final class IndexDirectory {
     static final long LOAD_STATE = 0;
 
     private static final String STATE_NAME = "rebuild";
-    private static final String NEW_STATE_NAME = "rebuild.tmp";
     private static final String SUFFIX = ".run";
     private static final Pattern RUN_NAME_PATTERN = Pattern.compile("[0-7][0-9a-f]{15}\\.run");
 
@@ -119,14 +118,7 @@ public final class IndexDirectory {
 
     /// Replaces the state atomically and durably.
     void writeLoadState(LoadState state) throws IOException {
-        var temporary = path.resolve(NEW_STATE_NAME);
-        try (var file = disk.open(temporary, OpenMode.CREATE)) {
-            file.truncate(0);
-            file.write(ByteBuffer.wrap(state.encode()), 0);
-            file.sync();
-        }
-        disk.rename(temporary, file(LOAD_STATE));
-        disk.syncDirectory(path);
+        disk.replace(file(LOAD_STATE), state.encode());
     }
 
     /// Deletes all files except those with the given numbers. The caller must hold the lock on the backend.
@@ -146,8 +138,9 @@ public final class IndexDirectory {
     }
 
     void delete(long number) throws IOException {
-        if (number == LOAD_STATE && disk.exists(path.resolve(NEW_STATE_NAME))) {
-            disk.delete(path.resolve(NEW_STATE_NAME));
+        var replacement = Disk.replacementOf(file(number));
+        if (number == LOAD_STATE && disk.exists(replacement)) {
+            disk.delete(replacement);
         }
         if (disk.exists(file(number))) {
             disk.delete(file(number));

@@ -1,6 +1,7 @@
 package dev.cetera.disk;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -47,6 +48,24 @@ public interface Disk {
     void delete(Path path) throws IOException;
 
     void syncDirectory(Path directory) throws IOException;
+
+    /// Creates or replaces a small file atomically and durably. A crash can leave [#replacementOf] behind, which the
+    /// next call overwrites.
+    default void replace(Path path, byte[] content) throws IOException {
+        var temporary = replacementOf(path);
+        try (var file = open(temporary, OpenMode.CREATE)) {
+            file.truncate(0);
+            file.write(ByteBuffer.wrap(content), 0);
+            file.sync();
+        }
+        rename(temporary, path);
+        syncDirectory(path.resolveSibling(""));
+    }
+
+    /// Returns the temporary file of [#replace].
+    static Path replacementOf(Path path) {
+        return path.resolveSibling(path.getFileName() + ".tmp");
+    }
 
     /// Returns the real file system.
     static Disk real() {

@@ -1,8 +1,6 @@
 package dev.cetera.proxy.v2;
 
-import static java.nio.file.StandardOpenOption.CREATE;
-import static java.nio.file.StandardOpenOption.SYNC;
-import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.Gson;
 import com.google.gson.JsonParseException;
@@ -13,13 +11,12 @@ import dev.cetera.peer.client.PeerUrl;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The file `proxy/cluster` of a data directory, in etcd's format. It stores the last known peer URLs, so that a
-/// restarted proxy can find a cluster whose initial members are gone. Writes are atomic. Confined to one thread at a
-/// time.
+/// restarted proxy can find a cluster whose initial members are gone. Writes are atomic and durable. Confined to one
+/// thread at a time.
 public final class ClusterFile {
     private final Path directory;
     private final Path path;
@@ -65,8 +62,6 @@ public final class ClusterFile {
     void write(List<String> peerUrls) throws IOException {
         var json =
                 GoJson.quoteAll(new StringBuilder("{\"PeerURLs\":"), peerUrls).append('}');
-        var temporary = path.resolveSibling("cluster.bak");
-        Files.writeString(temporary, json, CREATE, TRUNCATE_EXISTING, SYNC);
-        Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
+        Disk.real().replace(path, json.toString().getBytes(UTF_8));
     }
 }

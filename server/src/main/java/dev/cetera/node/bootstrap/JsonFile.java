@@ -42,13 +42,6 @@ record JsonFile(Disk disk, Path memberDir, String name) {
 
     /// Replaces the file atomically and durably.
     void write(JsonObject json) throws IOException {
-        var temporary = memberDir.resolve(name + ".tmp");
-        try (var out = disk.open(temporary, OpenMode.CREATE)) {
-            out.truncate(0);
-            out.write(ByteBuffer.wrap((json + "\n").getBytes(StandardCharsets.UTF_8)), 0);
-            out.sync();
-        }
-        disk.rename(temporary, memberDir.resolve(name));
-        disk.syncDirectory(memberDir);
+        disk.replace(memberDir.resolve(name), (json + "\n").getBytes(StandardCharsets.UTF_8));
     }
 }

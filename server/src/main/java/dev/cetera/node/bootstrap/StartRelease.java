@@ -82,14 +82,7 @@ public final class StartRelease {
             }
             return;
         }
-        var temporary = file.resolveSibling("initial-release.tmp");
-        try (var out = disk.open(temporary, OpenMode.CREATE)) {
-            out.truncate(0);
-            out.write(ByteBuffer.wrap((release.shortText() + "\n").getBytes(UTF_8)), 0);
-            out.sync();
-        }
-        disk.rename(temporary, file);
-        disk.syncDirectory(config.memberDir());
+        disk.replace(file, (release.shortText() + "\n").getBytes(UTF_8));
     }
 
     /// Returns the release of a restarting member.
