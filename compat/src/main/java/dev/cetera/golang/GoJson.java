@@ -1,12 +1,12 @@
 package dev.cetera.golang;
 
+import java.util.HexFormat;
+
 /// Writes JSON strings byte for byte as Go's `encoding/json` does, so that stored data and responses match etcd's.
 ///
 /// Besides the mandatory escapes, `<`, `>`, `&`, U+2028 and U+2029 are escaped. A lone surrogate, which has no UTF-8
 /// form, becomes the replacement character. Stateless.
 public final class GoJson {
-    private static final String HEX = "0123456789abcdef";
-
     private GoJson() {}
 
     /// Returns the text as a quoted JSON string.
@@ -58,13 +58,7 @@ public final class GoJson {
             case '\n' -> out.append("\\n");
             case '\r' -> out.append("\\r");
             case '\t' -> out.append("\\t");
-            default -> {
-                char escaped = Character.isSurrogate(c) ? '\ufffd' : c;
-                out.append("\\u");
-                for (int shift = 12; shift >= 0; shift -= 4) {
-                    out.append(HEX.charAt(escaped >> shift & 0xf));
-                }
-            }
+            default -> out.append("\\u").append(HexFormat.of().toHexDigits(Character.isSurrogate(c) ? '\ufffd' : c));
         }
     }
 
