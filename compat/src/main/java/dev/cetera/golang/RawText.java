@@ -44,6 +44,11 @@ public final class RawText {
         return ByteString.copyFrom(out.flip());
     }
 
+    /// Returns whether the original bytes are valid UTF-8.
+    public static boolean isValidUtf8(String raw) {
+        return StandardCharsets.UTF_8.newEncoder().canEncode(raw);
+    }
+
     /// Returns valid text, with U+FFFD in place of invalid bytes.
     public static String toDisplayString(String raw) {
         return bytes(raw).toStringUtf8();

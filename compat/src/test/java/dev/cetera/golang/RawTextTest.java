@@ -28,6 +28,14 @@ class RawTextTest {
     }
 
     @Test
+    void textIsValidExactlyIfItsBytesAre() {
+        for (var hex : new String[] {"", "61", "f09f9880", "efbfbd", "61fc", "f09f", "edb280"}) {
+            var bytes = ByteString.fromHex(hex);
+            assertThat(RawText.isValidUtf8(RawText.of(bytes))).as(hex).isEqualTo(bytes.isValidUtf8());
+        }
+    }
+
+    @Test
     void textsSortByTheirBytes() {
         var pieces = Stream.of("61", "00", "c3a9", "efbfbf", "ee8080", "f09f9880", "ed9fbf", "c3", "80", "f09f", "ff")
                 .map(ByteString::fromHex)

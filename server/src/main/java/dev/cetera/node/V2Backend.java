@@ -22,9 +22,9 @@ public interface V2Backend {
 
     Membership membership();
 
-    /// Hashes a password, given as a [dev.cetera.golang.GoString], on another thread.
+    /// Hashes a password, given as a [dev.cetera.golang.RawText], on another thread.
     void hashPassword(String password, Callback<ByteString> callback);
 
-    /// Checks a password, given as a [dev.cetera.golang.GoString], on another thread.
+    /// Checks a password, given as a [dev.cetera.golang.RawText], on another thread.
     void checkPassword(ByteString hash, String password, Callback<Boolean> callback);
 }

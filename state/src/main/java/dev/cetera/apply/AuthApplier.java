@@ -28,7 +28,7 @@ import dev.cetera.auth.AuthStore;
 import dev.cetera.auth.Bcrypt;
 import dev.cetera.auth.PasswordHasher;
 import dev.cetera.golang.GoBase64;
-import dev.cetera.golang.GoString;
+import dev.cetera.golang.RawText;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.version.ApplyRules;
 import dev.cetera.version.Feature;
@@ -167,7 +167,7 @@ final class AuthApplier {
     }
 
     private static List<String> displayNames(List<String> names) {
-        return names.stream().map(GoString::toDisplayString).toList();
+        return names.stream().map(RawText::toDisplayString).toList();
     }
 
     private static <T extends Message> Outcome<T> outcome(@Nullable Refusal refusal, T response) {

@@ -5,11 +5,10 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.authpb.Role;
 import dev.cetera.api.authpb.User;
-import dev.cetera.golang.GoString;
+import dev.cetera.golang.RawText;
 import dev.cetera.version.ApplyRules;
 import dev.cetera.version.Feature;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -127,13 +126,7 @@ public final class AuthSnapshot {
     }
 
     private static List<String> sorted(Collection<String> names) {
-        return names.stream().sorted(AuthSnapshot::compareNames).toList();
-    }
-
-    /// Compares bytewise, as Go compares strings.
-    static int compareNames(String a, String b) {
-        return Arrays.compareUnsigned(
-                GoString.bytes(a).toByteArray(), GoString.bytes(b).toByteArray());
+        return names.stream().sorted(RawText::compare).toList();
     }
 
     // Permission checks: null means permitted

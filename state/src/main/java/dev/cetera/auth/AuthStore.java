@@ -8,7 +8,8 @@ import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.authpb.Role;
 import dev.cetera.api.authpb.User;
 import dev.cetera.api.authpb.UserAddOptions;
-import dev.cetera.golang.GoString;
+import dev.cetera.golang.GoProtobuf;
+import dev.cetera.golang.RawText;
 import dev.cetera.version.ApplyRules;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
@@ -94,13 +95,13 @@ public final class AuthStore {
         var users = new HashMap<String, User>();
         for (var row : stored.users()) {
             var user =
-                    GoString.read(User.newBuilder(), ByteString.copyFrom(row)).build();
-            users.put(GoString.of(user.getName()), user);
+                    GoProtobuf.read(User.newBuilder(), ByteString.copyFrom(row)).build();
+            users.put(RawText.of(user.getName()), user);
         }
         var roles = new HashMap<String, Role>();
         for (var row : stored.roles()) {
             var role = Role.parseFrom(row);
-            roles.put(GoString.of(role.getName()), role);
+            roles.put(RawText.of(role.getName()), role);
         }
         var enabledBytes = stored.settings().get(ENABLED_KEY);
         var revisionBytes = stored.settings().get(REVISION_KEY);
@@ -209,7 +210,7 @@ public final class AuthStore {
         if (refusal != null) {
             return refusal;
         }
-        var user = User.newBuilder().setName(GoString.bytes(name)).setPassword(hash);
+        var user = User.newBuilder().setName(RawText.bytes(name)).setPassword(hash);
         put((options == null ? user : user.setOptions(options)).build());
         commitRevision();
         return null;
@@ -263,7 +264,7 @@ public final class AuthStore {
         }
         var newRoles = new ArrayList<>(user.getRolesList());
         newRoles.add(role);
-        newRoles.sort(AuthSnapshot::compareNames);
+        newRoles.sort(RawText::compare);
         put(withRoles(user, newRoles));
         commitRevision();
         return null;
@@ -317,7 +318,7 @@ public final class AuthStore {
         if (roles.containsKey(name)) {
             return Refusal.ROLE_EXISTS;
         }
-        put(Role.newBuilder().setName(GoString.bytes(name)).build());
+        put(Role.newBuilder().setName(RawText.bytes(name)).build());
         commitRevision();
         return null;
     }
@@ -408,7 +409,7 @@ public final class AuthStore {
             return Refusal.AUTH_FAILED;
         }
         // A name that is not valid UTF-8 cannot be sent as the user name in a request header.
-        if (!token.isEmpty() && GoString.isValidUtf8(name)) {
+        if (!token.isEmpty() && RawText.isValidUtf8(name)) {
             tokenListener.onTokenIssued(token, name);
         }
         return null;
@@ -440,17 +441,17 @@ public final class AuthStore {
 
     private void put(User user) {
         var updated = new HashMap<>(users);
-        updated.put(GoString.of(user.getName()), user);
+        updated.put(RawText.of(user.getName()), user);
         users = updated;
         rowWriter.store(Table.USERS, user.getName().toByteArray(), encode(user));
     }
 
     private static byte[] encode(User user) {
-        if (user.getRolesList().stream().allMatch(GoString::isValidUtf8)) {
+        if (user.getRolesList().stream().allMatch(RawText::isValidUtf8)) {
             return user.toByteArray();
         }
         var names = UnknownFieldSet.Field.newBuilder();
-        user.getRolesList().forEach(role -> names.addLengthDelimited(GoString.bytes(role)));
+        user.getRolesList().forEach(role -> names.addLengthDelimited(RawText.bytes(role)));
         return user.toBuilder()
                 .clearRoles()
                 .setUnknownFields(UnknownFieldSet.newBuilder()
@@ -462,7 +463,7 @@ public final class AuthStore {
 
     private void put(Role role) {
         var updated = new HashMap<>(roles);
-        updated.put(GoString.of(role.getName()), role);
+        updated.put(RawText.of(role.getName()), role);
         roles = updated;
         rowWriter.store(Table.ROLES, role.getName().toByteArray(), role.toByteArray());
     }
@@ -477,6 +478,6 @@ public final class AuthStore {
     }
 
     private static byte[] bytes(String text) {
-        return GoString.bytes(text).toByteArray();
+        return RawText.bytes(text).toByteArray();
     }
 }

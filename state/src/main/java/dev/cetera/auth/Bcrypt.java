@@ -3,7 +3,7 @@ package dev.cetera.auth;
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import at.favre.lib.crypto.bcrypt.LongPasswordStrategies;
 import com.google.protobuf.ByteString;
-import dev.cetera.golang.GoString;
+import dev.cetera.golang.RawText;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 
@@ -36,17 +36,17 @@ public final class Bcrypt implements PasswordHasher {
 
     /// Returns whether a password is longer than [#MAX_BYTES], so that its hash would ignore part of it.
     public static boolean isTooLong(String password) {
-        return GoString.bytes(password).size() > MAX_BYTES;
+        return RawText.bytes(password).size() > MAX_BYTES;
     }
 
     @Override
     public ByteString hash(String password) {
-        return ByteString.copyFrom(hasher.hash(cost, GoString.bytes(password).toByteArray()));
+        return ByteString.copyFrom(hasher.hash(cost, RawText.bytes(password).toByteArray()));
     }
 
     @Override
     public boolean matches(ByteString hash, String password) {
-        return !hash.isEmpty() && verifier.verify(GoString.bytes(password).toByteArray(), hash.toByteArray()).verified;
+        return !hash.isEmpty() && verifier.verify(RawText.bytes(password).toByteArray(), hash.toByteArray()).verified;
     }
 
     @Override

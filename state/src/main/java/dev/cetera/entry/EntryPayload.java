@@ -6,7 +6,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.Request;
-import dev.cetera.golang.GoString;
+import dev.cetera.golang.GoProtobuf;
 import java.io.IOException;
 
 /// The decoded data of a normal log entry.
@@ -77,7 +77,7 @@ public sealed interface EntryPayload {
             return InternalRaftRequest.parser().parseFrom(newInput(data));
         } catch (InvalidProtocolBufferException _) {
             // Most likely a name or password with invalid UTF-8, which Go accepts in a string field and Java does not.
-            return GoString.read(InternalRaftRequest.newBuilder(), UnsafeByteOperations.unsafeWrap(data))
+            return GoProtobuf.read(InternalRaftRequest.newBuilder(), UnsafeByteOperations.unsafeWrap(data))
                     .build();
         }
     }

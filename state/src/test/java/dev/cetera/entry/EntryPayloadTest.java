@@ -11,7 +11,7 @@ import dev.cetera.api.etcdserverpb.Request;
 import dev.cetera.api.etcdserverpb.RequestHeader;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
-import dev.cetera.golang.GoString;
+import dev.cetera.golang.RawText;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -175,13 +175,13 @@ final class EntryPayloadTest {
         assertThat(decode("a20602" + "084d" + "f244" + "04" + "0a02fffe"))
                 .isInstanceOfSatisfying(EntryPayload.V3.class, v3 -> {
                     assertThat(v3.id()).isEqualTo(77);
-                    assertThat(GoString.toDisplayString(
+                    assertThat(RawText.toDisplayString(
                                     v3.request().getAuthUserGet().getName()))
                             .isEqualTo("\ufffd\ufffd");
                 });
         assertThat(decode("a20605" + "084d" + "1201fc" + "220a0a03666f6f1203626172"))
                 .isInstanceOfSatisfying(EntryPayload.V3.class, v3 -> {
-                    assertThat(GoString.toDisplayString(v3.request().getHeader().getUsername()))
+                    assertThat(RawText.toDisplayString(v3.request().getHeader().getUsername()))
                             .isEqualTo("\ufffd");
                     assertThat(v3.request().getPut().getKey().toStringUtf8()).isEqualTo("foo");
                 });

@@ -9,7 +9,7 @@ import dev.cetera.apply.StoredCluster;
 import dev.cetera.auth.AuthStore;
 import dev.cetera.cluster.Membership;
 import dev.cetera.disk.Disk;
-import dev.cetera.golang.GoString;
+import dev.cetera.golang.GoProtobuf;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.MetaKey;
 import dev.cetera.schema.Revision;
@@ -106,7 +106,7 @@ record BackendContents(
     }
 
     private static boolean hasOptions(byte[] user) throws IOException {
-        return GoString.read(User.newBuilder(), ByteString.copyFrom(user)).hasOptions();
+        return GoProtobuf.read(User.newBuilder(), ByteString.copyFrom(user)).hasOptions();
     }
 
     private static boolean hasEmptyPermission(byte[] role) throws IOException {

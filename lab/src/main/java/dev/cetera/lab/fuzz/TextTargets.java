@@ -7,7 +7,6 @@ import com.google.protobuf.ByteString;
 import dev.cetera.golang.GoBase64;
 import dev.cetera.golang.GoDuration;
 import dev.cetera.golang.GoStrconv;
-import dev.cetera.golang.GoString;
 import dev.cetera.golang.RawText;
 import dev.cetera.prometheus.MemberMetrics;
 import java.math.BigInteger;
@@ -54,7 +53,6 @@ final class TextTargets {
         var bytes = ByteString.copyFrom(input);
         var text = RawText.of(bytes);
         require(RawText.bytes(text).equals(bytes), "raw text changed");
-        require(GoString.bytes(GoString.of(bytes)).equals(bytes), "a Go string changed");
 
         var nanos = tryParse(() -> GoDuration.parseNanos(text));
         nanos.ifPresent(

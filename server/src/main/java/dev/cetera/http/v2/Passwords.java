@@ -3,7 +3,7 @@ package dev.cetera.http.v2;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
-import dev.cetera.golang.GoString;
+import dev.cetera.golang.RawText;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import java.security.MessageDigest;
@@ -63,7 +63,7 @@ final class Passwords {
             return cached;
         }
         var check = this.<Boolean>runWithPermit(
-                callback -> node.v2().checkPassword(storedHash, GoString.of(password), callback));
+                callback -> node.v2().checkPassword(storedHash, RawText.of(password), callback));
         cache.put(key, check);
         if (cache.size() > MAX_CACHED) {
             var _ = cache.pollFirstEntry();

@@ -1,5 +1,6 @@
 package dev.cetera.http.json;
 
+import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -44,6 +45,20 @@ final class RequestReaderTest {
         var error = catchThrowableOfType(
                 MalformedRequestException.class, () -> READER.read(text.getBytes(ISO_8859_1), prototype));
         return error == null ? "none" : String.valueOf(error.getMessage());
+    }
+
+    /// A lone surrogate would name a user whom etcd has stored with invalid UTF-8. Each is sent escaped and encoded.
+    @Test
+    void noNameHasALoneSurrogate() throws MalformedRequestException {
+        for (int unit = Character.MIN_SURROGATE; unit <= Character.MAX_SURROGATE; unit++) {
+            var encoded = new String(new char[] {0xed, (char) (0x80 | unit >> 6 & 0x3f), (char) (0x80 | unit & 0x3f)});
+            for (var spelling : List.of("\\u" + Integer.toHexString(unit), encoded)) {
+                var json = ("{\"name\":\"m" + spelling + "ller\"}").getBytes(ISO_8859_1);
+                assertThat(READER.read(json, AuthenticateRequest.getDefaultInstance())
+                                .getName())
+                        .matches("m\ufffd+ller");
+            }
+        }
     }
 
     /// Requests, and the errors that etcd 3.3.27 returns for them.
