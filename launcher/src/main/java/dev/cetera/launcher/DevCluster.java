@@ -1,5 +1,7 @@
 package dev.cetera.launcher;
 
+import com.google.common.io.RecursiveDeleteOption;
+import com.google.common.io.MoreFiles;
 import dev.cetera.config.CommandLine.Outcome;
 import dev.cetera.paths.NewPaths;
 import java.io.IOException;
@@ -11,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -67,7 +68,7 @@ final class DevCluster {
                 return new DevCluster(options, directory, out).run();
             } finally {
                 if (temporary) {
-                    deleteTree(directory);
+                    MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
                 }
             }
         } catch (IOException e) {
@@ -177,13 +178,5 @@ final class DevCluster {
 
     private String joinMembers(Function<DevMember, String> mapper) {
         return members.stream().map(mapper).collect(Collectors.joining(","));
-    }
-
-    private static void deleteTree(Path root) throws IOException {
-        try (var paths = Files.walk(root)) {
-            for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
-        }
     }
 }

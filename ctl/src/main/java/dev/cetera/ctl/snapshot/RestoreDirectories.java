@@ -106,6 +106,8 @@ public final class RestoreDirectories implements AutoCloseable {
         }
     }
 
+    /// Follows no link. Guava's `MoreFiles.deleteRecursively` would name neither the file that it cannot delete nor the
+    /// reason, such as a leftover that belongs to root.
     private static void deleteTree(Path root) throws IOException {
         if (Files.exists(root, LinkOption.NOFOLLOW_LINKS)) {
             try (var paths = Files.walk(root)) {
