@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class ImportsTest {
     /// Every package of the main sources. A package may import only those that come before it.
     private static final List<String> ORDER = List.of("""
-            testkit api text x509 endpoint prometheus golang paths version ca crypto raft
+            testkit api text x509 endpoint prometheus golang paths signal version ca crypto raft
             disk bolt raftpb wal snap
             heap scan schema index index.load mvcc watch lease auth entry v2 cluster recovery apply
             client.call client.transport client.raw

@@ -1,11 +1,11 @@
 package dev.cetera.ctl.session;
 
+import dev.cetera.signal.SignalHandler;
 import dev.cetera.client.CanceledException;
 import dev.cetera.client.EtcdException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /// Handles SIGHUP, SIGINT and SIGTERM for commands that must release something before they exit. The command then exits
@@ -18,7 +18,7 @@ public final class Signals implements AutoCloseable {
 
     /// The JVM's own handlers by signal name, saved while the OS default action is installed. Empty while the JVM
     /// handles the signals.
-    private static final Map<String, Object> JVM_HANDLERS = new HashMap<>();
+    private static final Map<String, SignalHandler> JVM_HANDLERS = new HashMap<>();
 
     private final Thread hook;
     private final boolean outermost;
@@ -34,37 +34,19 @@ public final class Signals implements AutoCloseable {
         if (ProcessHandle.current().pid() == 1) {
             return; // PID 1, as in a container, ignores the default action and must exit by itself
         }
-        try {
-            var defaultHandler = Objects.requireNonNull(
-                    Class.forName("sun.misc.SignalHandler").getField("SIG_DFL").get(null));
-            for (var signal : List.of("HUP", "INT", "TERM")) {
-                JVM_HANDLERS.put(signal, setHandler(signal, defaultHandler));
+        for (var signal : List.of("HUP", "INT", "TERM")) {
+            var previous = SignalHandler.DEFAULT.install(signal);
+            if (previous.isPresent()) {
+                JVM_HANDLERS.put(signal, previous.get());
             }
-        } catch (ReflectiveOperationException e) {
-            return; // with -Xrs, the JVM has installed no handlers
         }
     }
 
     private static void restoreJvmHandlers() {
-        try {
-            for (var entry : JVM_HANDLERS.entrySet()) {
-                var _ = setHandler(entry.getKey(), entry.getValue());
-            }
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("cannot restore the previous signal handler", e);
+        for (var entry : JVM_HANDLERS.entrySet()) {
+            var _ = entry.getValue().install(entry.getKey());
         }
         JVM_HANDLERS.clear();
-    }
-
-    /// Installs a signal handler. Uses reflection because referencing `sun.misc` causes compiler warnings.
-    ///
-    /// @return the previous handler
-    static Object setHandler(String signal, Object handler) throws ReflectiveOperationException {
-        var signalType = Class.forName("sun.misc.Signal");
-        var handlerType = Class.forName("sun.misc.SignalHandler");
-        var signalObject = signalType.getConstructor(String.class).newInstance(signal);
-        return Objects.requireNonNull(
-                signalType.getMethod("handle", signalType, handlerType).invoke(null, signalObject, handler));
     }
 
     /// Runs `action` if a signal arrives while the result is open, and then allows a grace period for cleanup.
@@ -93,7 +75,8 @@ public final class Signals implements AutoCloseable {
     /// commands in which etcdctl handles SIGINT; the others keep ignoring it. Call it while no instance is open.
     public static void stopIgnoringInterrupts() {
         var onTerminate = JVM_HANDLERS.get("TERM");
-        if (onTerminate != null && String.valueOf(JVM_HANDLERS.get("INT")).equals("SIG_IGN")) {
+        var onInterrupt = JVM_HANDLERS.get("INT");
+        if (onTerminate != null && onInterrupt != null && onInterrupt.isIgnore()) {
             PosixSpawn.stopIgnoringInterrupts();
             JVM_HANDLERS.put("INT", onTerminate);
         }

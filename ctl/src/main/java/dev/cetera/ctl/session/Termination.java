@@ -1,6 +1,6 @@
 package dev.cetera.ctl.session;
 
-import java.lang.reflect.Proxy;
+import dev.cetera.signal.SignalHandler;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -15,28 +15,16 @@ public final class Termination implements AutoCloseable {
     /// The number of the signal that has arrived, or 0.
     private static volatile int received;
 
-    private final Map<String, Object> previousHandlers = new HashMap<>();
+    private final Map<String, SignalHandler> previousHandlers = new HashMap<>();
 
     private Termination() {}
 
     /// Records the signals until the result is closed. One that the process ignores stays ignored.
     public static Termination watch() {
         var termination = new Termination();
-        try {
-            var handlerType = Class.forName("sun.misc.SignalHandler");
-            for (var signal : NUMBERS.entrySet()) {
-                var handler = Proxy.newProxyInstance(
-                        Termination.class.getClassLoader(), new Class<?>[] {handlerType}, (_, method, _) -> {
-                            if (method.getName().equals("handle")) {
-                                onSignal(signal.getValue());
-                            }
-                            return null;
-                        });
-                termination.previousHandlers.put(signal.getKey(), Signals.setHandler(signal.getKey(), handler));
-            }
-        } catch (ReflectiveOperationException _) {
-            // With -Xrs, the JVM handles no signals, so they end the process at once.
-        }
+        NUMBERS.forEach((signal, number) -> SignalHandler.of(() -> onSignal(number))
+                .install(signal)
+                .ifPresent(previous -> termination.previousHandlers.put(signal, previous)));
         return termination;
     }
 
@@ -64,12 +52,8 @@ public final class Termination implements AutoCloseable {
 
     @Override
     public void close() {
-        try {
-            for (var entry : previousHandlers.entrySet()) {
-                var _ = Signals.setHandler(entry.getKey(), entry.getValue());
-            }
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("cannot restore the previous signal handler", e);
+        for (var entry : previousHandlers.entrySet()) {
+            var _ = entry.getValue().install(entry.getKey());
         }
     }
 }
