@@ -1,19 +1,17 @@
 package dev.cetera.ctl.rpc;
 
+import java.util.Objects;
+import java.net.URI;
+import dev.cetera.console.service.ClientPortHttp;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import dev.cetera.endpoint.EndpointAddress;
-import dev.cetera.endpoint.Ipv6Zones;
-import java.io.ByteArrayOutputStream;
 import java.net.InetSocketAddress;
 import java.net.ProxySelector;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 
@@ -27,10 +25,8 @@ public final class MemberHttp implements AutoCloseable {
     /// That of Go's default HTTP client, with which etcdctl reads metrics.
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
 
-    private final boolean secure;
     private final Duration timeout;
-    private final int maxBodyBytes;
-    private final HttpClient http;
+    private final ClientPortHttp http;
 
     /// An HTTP response.
     ///
@@ -66,19 +62,12 @@ public final class MemberHttp implements AutoCloseable {
 
     private MemberHttp(Target target, HttpClient.Builder builder, Duration timeout, int maxBodyBytes) {
         this.timeout = timeout;
-        this.maxBodyBytes = maxBodyBytes;
-        var context = target.sslContext();
-        if (context != null) {
-            builder.sslContext(context);
-        }
-        this.http = builder.version(HttpClient.Version.HTTP_1_1).build();
-        this.secure = context != null;
+        this.http = new ClientPortHttp(builder, target.sslContext(), maxBodyBytes);
     }
 
     /// Whether an endpoint is a TCP port with TLS.
     public boolean isSecure(String endpoint) {
-        var address = EndpointAddress.parse(endpoint);
-        return secure && !address.cleartext() && !address.isSocketFile();
+        return http.isSecure(endpoint);
     }
 
     public Response get(String endpoint, String path) throws InterruptedException {
@@ -94,18 +83,12 @@ public final class MemberHttp implements AutoCloseable {
     public Response postFromReboundName(String endpoint, String path, String body) throws InterruptedException {
         var address = EndpointAddress.parse(endpoint);
         if (address.isSocketFile()) {
-            return socketFileResponse(endpoint);
+            return Response.noResponse("fetch error: " + endpoint + " is a socket file");
         }
         // The JDK's client sends another Host only to a proxy, so the endpoint is named as one.
         var member = ProxySelector.of(new InetSocketAddress(address.host(), address.port()));
-        var client = HttpClient.newBuilder()
-                .version(HttpClient.Version.HTTP_1_1)
-                .proxy(member)
-                .build();
-        try {
-            return send(client, PAGE_ORIGIN + path, postFromPage(body));
-        } finally {
-            client.shutdownNow();
+        try (var client = new ClientPortHttp(HttpClient.newBuilder().proxy(member), null, MAX_BODY_BYTES)) {
+            return send(client, postFromPage(body).uri(URI.create(PAGE_ORIGIN + path)));
         }
     }
 
@@ -116,48 +99,28 @@ public final class MemberHttp implements AutoCloseable {
                 .POST(HttpRequest.BodyPublishers.ofString(body));
     }
 
-    private static Response socketFileResponse(String endpoint) {
-        return Response.noResponse("fetch error: " + endpoint + " is a socket file");
-    }
-
     private Response send(String endpoint, String path, HttpRequest.Builder builder) throws InterruptedException {
-        var address = EndpointAddress.parse(endpoint);
-        return address.isSocketFile()
-                ? socketFileResponse(endpoint)
-                : send(http, (isSecure(endpoint) ? "https://" : "http://") + address.urlAuthority() + path, builder);
-    }
-
-    private Response send(HttpClient client, String url, HttpRequest.Builder builder) throws InterruptedException {
-        HttpRequest request;
         try {
-            request = builder.uri(Ipv6Zones.toUri(url)).build();
+            builder.uri(http.uri(endpoint, path));
         } catch (IllegalArgumentException e) {
             // Java's URIs do not allow all host names, such as those with an underscore.
             return Response.noResponse("fetch error: " + e.getMessage());
         }
-        var result = new CompletableFuture<Response>();
-        var pending = client.sendAsync(request, info -> {
-            var body = new ByteArrayOutputStream();
-            return HttpResponse.BodySubscribers.ofByteArrayConsumer(chunk -> {
-                if (!result.isDone()) {
-                    chunk.ifPresent(body::writeBytes);
-                    if (chunk.isEmpty() || body.size() >= maxBodyBytes) {
-                        result.complete(new Response(info.statusCode(), body.toString(StandardCharsets.UTF_8), ""));
-                    }
-                }
-            });
-        });
-        var _ = pending.exceptionally(failure -> {
-            var cause = failure.getCause();
-            var message = cause == null ? failure.getMessage() : cause.getMessage();
-            result.complete(Response.noResponse(
-                    message == null ? "fetch error: Get " + url + ": connection refused" : message));
-            return null;
-        });
+        return send(http, builder);
+    }
+
+    private Response send(ClientPortHttp client, HttpRequest.Builder builder) throws InterruptedException {
+        var request = builder.build();
+        var pending = client.send(request);
+        var prefix = "fetch error: Get " + request.uri() + ": ";
         try {
-            return new Countdown(timeout).await(result);
-        } catch (ExecutionException | TimeoutException _) {
-            return Response.noResponse("fetch error: Get " + url + ": timed out");
+            var response = new Countdown(timeout).await(pending);
+            return new Response(response.status(), response.body(), "");
+        } catch (ExecutionException e) {
+            var message = Objects.requireNonNullElse(e.getCause(), e).getMessage();
+            return Response.noResponse(message == null ? prefix + "connection refused" : message);
+        } catch (TimeoutException _) {
+            return Response.noResponse(prefix + "timed out");
         } finally {
             pending.cancel(true);
         }
@@ -165,6 +128,6 @@ public final class MemberHttp implements AutoCloseable {
 
     @Override
     public void close() {
-        http.shutdownNow();
+        http.close();
     }
 }

@@ -1,11 +1,12 @@
 package dev.cetera.console.service;
 
+import java.net.http.HttpClient;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class MetricsClientTest {
+class ClientPortHttpTest {
     @ParameterizedTest
     @CsvSource({
         ":2379, http://127.0.0.1:2379/metrics",
@@ -14,8 +15,8 @@ class MetricsClientTest {
         "dns:///[::1]:1, http://[::1]:1/metrics"
     })
     void everySpellingOfAnEndpointHasMetrics(String endpoint, String uri) {
-        try (var client = new MetricsClient(null)) {
-            assertThat(client.uri(endpoint)).hasToString(uri);
+        try (var client = new ClientPortHttp(HttpClient.newBuilder(), null, 1)) {
+            assertThat(client.uri(endpoint, "/metrics")).hasToString(uri);
         }
     }
 }
