@@ -2,23 +2,12 @@ package dev.cetera.rpc.watch;
 
 import dev.cetera.heap.HeapSize;
 import dev.cetera.rpc.watch.ReadingMeter.Pace;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.Map;
-import java.util.SequencedSet;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// Gives watch streams turns to send large responses while [WatchMemory] is short. A stream that has freed memory
-/// cannot take it again ahead of those that wait.
-///
-/// Prompt and caught-up streams go first, in alternation, because they probably soon return what they take. After
-/// [#TURN_NANOS] of that, the others go first for as long, so that none starves. New and slow streams alternate too.
-///
-/// Any new or caught-up stream may turn out to be slow. Among each of these kinds, the oldest, the newest and the one
-/// with the smallest response therefore alternate, so that a burst of slow ones does not delay all that differ from it.
+/// cannot take it again ahead of those that wait. This class accounts for the memory, and [TurnOrder] ranks the streams.
 ///
 /// A turn reserves the size of the response. A stream that is not slow keeps it while it is behind. Otherwise a slow
 /// one would take the memory after each of its responses.
@@ -29,15 +18,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the dispatcher's thread.
 final class TurnQueue {
-    private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
+    static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /// A stream that sends large responses.
-    interface Stream {
-        Pace pace();
-
-        /// Returns the size of the response that did not fit.
-        long awaitedBytes();
-
+    interface Stream extends TurnOrder.Waiter {
         /// Returns whether the stream has watchers to catch up.
         boolean isBehind();
 
@@ -65,10 +49,7 @@ final class TurnQueue {
     }
 
     private final WatchMemory memory;
-    private final SequencedSet<Stream> promptStreams = new LinkedHashSet<>();
-    private final SequencedSet<Stream> caughtUpStreams = new LinkedHashSet<>();
-    private final SequencedSet<Stream> newStreams = new LinkedHashSet<>();
-    private final SequencedSet<Stream> slowStreams = new LinkedHashSet<>();
+    private final TurnOrder<Stream> waiting = new TurnOrder<>();
     private final Map<Stream, Turn> turns = new LinkedHashMap<>();
 
     /// The sum of the reservations of all turns.
@@ -76,19 +57,6 @@ final class TurnQueue {
 
     /// The same for the turns that have not sent yet.
     private long promisedBytes;
-
-    private boolean promptGoFirst = true;
-
-    /// The first turn of those that go first, since the others last had one.
-    private @Nullable Turn firstTurn;
-
-    private boolean slowIsNext;
-    private boolean caughtUpIsNext;
-
-    /// The number of turns that new streams have had, and caught-up ones.
-    private long newTurns;
-
-    private long caughtUpTurns;
 
     TurnQueue(WatchMemory memory) {
         this.memory = memory;
@@ -103,16 +71,11 @@ final class TurnQueue {
         if (turn != null) {
             remove(stream);
             if (!turn.hasSent) {
-                queueOf(stream.pace()).addFirst(stream);
+                waiting.addFirst(stream);
                 return false;
             }
         }
-        if (!promptStreams.contains(stream)
-                && !caughtUpStreams.contains(stream)
-                && !newStreams.contains(stream)
-                && !slowStreams.contains(stream)) {
-            queueOf(stream.pace()).add(stream);
-        }
+        waiting.add(stream);
         return false;
     }
 
@@ -141,10 +104,7 @@ final class TurnQueue {
 
     /// Ends a stream's wait or its turn.
     void remove(Stream stream) {
-        promptStreams.remove(stream);
-        caughtUpStreams.remove(stream);
-        newStreams.remove(stream);
-        slowStreams.remove(stream);
+        waiting.remove(stream);
         var turn = turns.remove(stream);
         if (turn != null) {
             release(turn);
@@ -158,7 +118,7 @@ final class TurnQueue {
 
     /// Returns the number of streams that wait.
     int size() {
-        return promptStreams.size() + caughtUpStreams.size() + newStreams.size() + slowStreams.size();
+        return waiting.size();
     }
 
     boolean hasWaiters() {
@@ -177,26 +137,17 @@ final class TurnQueue {
                 entries.remove();
             }
         }
-        if (firstTurn != null && nowNanos - firstTurn.startNanos >= TURN_NANOS) {
-            promptGoFirst = !promptGoFirst;
-            firstTurn = null;
-        }
+        waiting.advanceTo(nowNanos);
         boolean startedAny = false;
         while (hasWaiters() && (!memory.isFull() || allowsExtraTurn())) {
-            var pace = nextPace();
-            var queue = queueOf(pace);
-            var stream = nextStream(pace);
+            var stream = waiting.peek();
             boolean fits = fits(stream.awaitedBytes());
-            if (stream.pace() != pace) {
-                queue.remove(stream);
-                queueOf(stream.pace()).add(stream);
-            } else if (fits || allowsExtraTurn()) {
-                queue.remove(stream);
-                start(stream, pace, new Turn(HeapSize.ofArray(stream.awaitedBytes()), nowNanos, !fits));
-                startedAny = true;
-            } else {
+            if (!fits && !allowsExtraTurn()) {
                 break;
             }
+            waiting.take(stream, nowNanos);
+            start(stream, new Turn(HeapSize.ofArray(stream.awaitedBytes()), nowNanos, !fits));
+            startedAny = true;
         }
         return startedAny;
     }
@@ -212,7 +163,7 @@ final class TurnQueue {
         if (!turn.hasSent) {
             return stream.isWritable();
         }
-        return promptStreams.isEmpty() && nowNanos - turn.startNanos < TURN_NANOS && stream.pace() != Pace.SLOW;
+        return !waiting.has(Pace.PROMPT) && nowNanos - turn.startNanos < TURN_NANOS && stream.pace() != Pace.SLOW;
     }
 
     /// A response may exceed the budget, but not at the cost of a stream that has a turn.
@@ -231,58 +182,10 @@ final class TurnQueue {
         return bytes <= turn.reservedBytes || memory.hasCapacityFor(promisedBytes - turn.reservedBytes);
     }
 
-    private SequencedSet<Stream> queueOf(Pace pace) {
-        return switch (pace) {
-            case PROMPT -> promptStreams;
-            case CAUGHT_UP -> caughtUpStreams;
-            case UNKNOWN -> newStreams;
-            case SLOW -> slowStreams;
-        };
-    }
-
-    private Pace nextPace() {
-        var others = newStreams.isEmpty() || (slowIsNext && !slowStreams.isEmpty()) ? Pace.SLOW : Pace.UNKNOWN;
-        var preferred = promptStreams.isEmpty() || (caughtUpIsNext && !caughtUpStreams.isEmpty())
-                ? Pace.CAUGHT_UP
-                : Pace.PROMPT;
-        return queueOf(others).isEmpty()
-                        || (promptGoFirst && !queueOf(preferred).isEmpty())
-                ? preferred
-                : others;
-    }
-
-    private Stream nextStream(Pace pace) {
-        var queue = queueOf(pace);
-        long position = switch (pace) {
-            case UNKNOWN -> newTurns % 3;
-            case CAUGHT_UP -> caughtUpTurns % 3;
-            case PROMPT, SLOW -> 0;
-        };
-        if (position == 2) {
-            return Collections.min(queue, Comparator.comparingLong(Stream::awaitedBytes));
-        }
-        return position == 0 ? queue.getFirst() : queue.getLast();
-    }
-
-    private void start(Stream stream, Pace pace, Turn turn) {
+    private void start(Stream stream, Turn turn) {
         turns.put(stream, turn);
         reservedBytes += turn.reservedBytes;
         promisedBytes += turn.reservedBytes;
-        boolean isPrompt = pace == Pace.PROMPT || pace == Pace.CAUGHT_UP;
-        if (isPrompt != promptGoFirst) {
-            promptGoFirst = true;
-            firstTurn = null;
-        }
-        if (isPrompt == promptGoFirst && firstTurn == null) {
-            firstTurn = turn;
-        }
-        if (isPrompt) {
-            caughtUpIsNext = pace == Pace.PROMPT;
-        } else {
-            slowIsNext = pace == Pace.UNKNOWN;
-        }
-        newTurns += pace == Pace.UNKNOWN ? 1 : 0;
-        caughtUpTurns += pace == Pace.CAUGHT_UP ? 1 : 0;
         stream.onTurn();
     }
 }
