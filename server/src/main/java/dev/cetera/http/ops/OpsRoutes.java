@@ -57,7 +57,8 @@ public final class OpsRoutes {
                         new DiagnosticsGuard(new LogLevelEndpoint(onLogLevelChange), isOpen)));
     }
 
-    /// Returns the handler for all client requests to a member that abstains. It responds as its `/health` does.
+    /// Returns the handler for all client requests to a member that abstains. It responds as its `/health` does,
+    /// with 503. Such a member closes gRPC connections.
     public static HttpRouter.Handler notServing(Node node, Metrics metrics) {
         var health = new HealthEndpoint(node, metrics, () -> false);
         return (_, reply) -> reply.accept(health.notServing());
