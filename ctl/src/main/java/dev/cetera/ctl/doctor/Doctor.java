@@ -21,7 +21,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Examines a cluster and returns its findings, the most severe first, without printing anything. Stateless: each call
-/// opens its own connections and closes them.
+/// opens its own connections and closes them. Its only raft entries are those of logging in and, below 3.4, of
+/// listing alarms.
 public final class Doctor {
     private Doctor() {}
 
