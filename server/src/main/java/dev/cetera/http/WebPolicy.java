@@ -17,7 +17,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Such a request has a foreign `Origin`, or, after DNS rebinding, the page's own name as its `Host`. Programs
 /// reach a member under any name, so only a browser's `Host` is checked, unless `--host-whitelist` is set. TLS
-/// defeats rebinding, because the certificate lacks the page's name. Immutable.
+/// defeats rebinding, because the certificate lacks the page's name.
+///
+/// A request is a browser's if it has an `Origin`. A WebSocket handshake, and a read of `/v2/`, `/debug/` or the
+/// peer port, is one if its `User-Agent` begins with `Mozilla/`. Any other WebSocket handshake is a library's. Its
+/// `Origin` may have any scheme and port, and any name if a reverse proxy has added a header such as
+/// `X-Forwarded-For`. Immutable.
 public final class WebPolicy {
     private static final String WILDCARD = "*";
     private static final Pattern LOOPBACK_ORIGIN =
