@@ -177,8 +177,11 @@ add_man_pages() {
 
 add_manual() {
   local manual=$tree/share/doc/cetera page
+  local minor_differences=lab/src/main/java/dev/cetera/lab/differential/minor-differences.md
   mkdir -p "$manual"
   cp -R "$work/sources"/{README.md,CHANGELOG.md,CONTRIBUTING.md,SECURITY.md,docs} "$manual"
+  # The page keeps its path, so that the links from and to it resolve.
+  install -D -m 644 "$work/sources/$minor_differences" "$manual/$minor_differences"
   find "$manual" -name '*.md' | while read -r page; do replace_source_links "$page"; done
 }
 

@@ -214,9 +214,10 @@ final class DocsTest {
         return FENCE.matcher(Files.readString(page)).replaceAll("");
     }
 
-    /// The Markdown files in the repository's root and under `docs`.
+    /// The Markdown files in the repository's root and under `docs`, and the page beside `KnownDifference`.
     private static List<Path> pages() throws IOException {
         var pages = new ArrayList<Path>();
+        pages.add(ROOT.resolve("lab/src/main/java/dev/cetera/lab/differential/minor-differences.md"));
         try (var root = Files.list(ROOT);
                 var docs = Files.walk(ROOT.resolve("docs"))) {
             root.forEach(pages::add);

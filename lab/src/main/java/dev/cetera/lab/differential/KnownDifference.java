@@ -34,8 +34,9 @@ import java.util.List;
 
 /// The deliberate differences from etcd that a history can reach. Any other difference fails the run.
 ///
-/// Each names its row in `docs/differences.md`, where a dagger marks it. The reference programs for 3.3 and 3.4 are
-/// 3.3.15 and 3.4.23, so a rule "before 3.5" can stand for a fix in a later patch of 3.4.
+/// Each names its row in `docs/differences.md` or in this package's `minor-differences.md`, where a dagger marks
+/// it. The reference programs for 3.3 and 3.4 are 3.3.15 and 3.4.23, so a rule "before 3.5" can stand for a fix in
+/// a later patch of 3.4.
 @SuppressWarnings("ImmutableEnumChecker") // the rules capture nothing
 enum KnownDifference {
     EMPTY_ROLE_NAME(
@@ -411,7 +412,7 @@ enum KnownDifference {
         this.rules = List.of(rules);
     }
 
-    /// Returns the first cell of the row in `docs/differences.md`.
+    /// Returns the first cell of the documented row.
     String documentedCase() {
         return documentedCase;
     }

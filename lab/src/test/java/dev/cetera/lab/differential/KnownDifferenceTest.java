@@ -16,9 +16,10 @@ class KnownDifferenceTest {
 
     @Test
     void markedRowsInTheDocsMatchTheKnownDifferences() throws IOException {
-        String page = Files.readString(Path.of("../docs/differences.md"));
+        String major = Files.readString(Path.of("../docs/differences.md"));
+        String minor = Files.readString(Path.of("src/main/java/dev/cetera/lab/differential/minor-differences.md"));
 
-        assertThat(MARKED_ROW.matcher(page).results().map(row -> row.group(1)))
+        assertThat(MARKED_ROW.matcher(major + minor).results().map(row -> row.group(1)))
                 .containsExactlyInAnyOrderElementsOf(Arrays.stream(KnownDifference.values())
                         .map(KnownDifference::documentedCase)
                         .toList());

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 /// and whether the connection serves another request.
 @Tag("interop")
 class RawHttpInteropTest {
-    /// Patterns for the differences in `docs/differences.md`, as `REQUEST -> PART: CETERA, etcd: ETCD`.
+    /// Patterns for the differences in `minor-differences.md`, as `REQUEST -> PART: CETERA, etcd: ETCD`.
     private static final List<String> EXPECTED = List.of(
             "HEAD /(health|version) .* -> (status: HTTP/1.1 200 OK|allow|content-type|x-content-type-options).*",
             "POST /v3alpha/.*",
