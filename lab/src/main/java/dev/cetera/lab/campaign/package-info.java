@@ -6,6 +6,13 @@
 /// and [ClockFaults] affect the members. Then all faults are removed, the cluster must complete all work, and
 /// [dev.cetera.lab.check.Checks] verifies the recorded history.
 ///
+/// The checks begin five seconds after the faults end. The faults are:
+///
+/// - Process: SIGSTOP, SIGTERM and `kill -9`, also during a snapshot, defragmentation or startup.
+/// - Network: a proxy that delays, throttles, cuts one direction, resets or goes silent.
+/// - Disk: a small disk that fills up.
+/// - Clock: wall-clock steps.
+///
 /// A seed determines the order of faults and the clients' plan, but not the timing.
 @NullMarked
 package dev.cetera.lab.campaign;

@@ -6,6 +6,8 @@
 /// A history calls every method of the v3 API, with extreme values, several users and stale tokens. Between calls,
 /// members join, leave, lag or are taken over, backups are restored, and the release changes. It has no v2 requests,
 /// TLS, concurrent clients or progress requests.
+///
+/// Other tests compare HTTP responses on the wire, rare settings and spellings of addresses.
 @NullMarked
 package dev.cetera.lab.differential;
 

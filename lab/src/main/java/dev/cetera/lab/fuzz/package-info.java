@@ -6,6 +6,9 @@
 /// calls the [Harness]. [Recipes] add mutations that know the format ([ProtoMutation], [JsonMutation],
 /// [WalFrames], [BoltPages]), and repair checksums so that the code behind them is reached.
 ///
+/// A finding is an exception other than the parser's own error, allocation or CPU time beyond the target's budget,
+/// a hang of 30 seconds, a sanitizer's report, or a violated property such as a round trip.
+///
 /// Out of scope: the TLS protocol, which the JDK implements, and the operator's key files.
 @NullMarked
 package dev.cetera.lab.fuzz;

@@ -23,6 +23,18 @@ import java.util.stream.Stream;
 /// `bin/lab pauses --mix`, which checks that no client harms another. It runs [MixLoads] beside a [WellBehavedClient]
 /// at the leader of three members, whose heaps are sized for a container of 1 GiB.
 ///
+/// With the default options, the loads are:
+///
+/// - `readers`: 12,000 connections list 300 KB and do not read.
+/// - `steady`: 300 connections list 2 MB, each at 100 KB/s.
+/// - `stalled`: one client does not read its list of 20 MB, while another overwrites a key and compacts.
+/// - `proxy`: one client lists 6 MB repeatedly through the gRPC proxy.
+/// - `watch`: one client deletes 40,000 watched keys and compacts.
+/// - `scans`: eight clients list a million keys, and abandon every second list.
+/// - `revoke`: one client revokes a lease with 1.2 million keys.
+/// - `all`: all of the above at once.
+/// - `delete`: one client deletes 5 million keys.
+///
 /// The command fails unless these goals hold:
 ///
 /// - The client keeps its locks and its watch, no member ends, and no alarm is raised.

@@ -14,6 +14,22 @@
 /// meanwhile, `V2Clients` send the requests that etcd members would forward, and `BitFlips` corrupts disks.
 /// Defragmentation runs on a `SimThread`, which advances only when the simulation lets it.
 ///
+/// The faults of a cluster are:
+///
+/// - Network: partitions, flapping links, wrongly refused connections, and lost, delayed, duplicated or reordered
+///   messages.
+/// - Snapshots: aborted, resumed and damaged transfers.
+/// - Process: pauses, exhausted response memory, and `kill -9` at any disk operation.
+/// - Power loss: any subset of the unsynced sectors and directory entries is lost, on one member or on all.
+/// - Disk: failed or partial I/O, bit flips, and full, slow or hung disks; the WAL or the backend may stall alone.
+/// - All disks: syncs above the election timeout while the leader is lost, in `SlowDisksSimulationTest`.
+/// - Key index: deleted, truncated, stale and damaged files.
+/// - Readers: lists that pause across commits, compactions and merges.
+/// - Clock: drift and jumps.
+/// - Operations: defragmentation, and changes of membership, leader or release.
+///
+/// Some seeds add a variation, such as auth changes, v2 clients, learners or leader priorities.
+///
 /// There are two independent sets of checks. The first observes the members from outside after every step. `Invariants`
 /// inspects outgoing messages and the logs on disk (`LogView`). `ReferenceLog` is the log that all members must agree
 /// on; `StateChecks` and `ResponseChecks` compare the members and their responses with it. `WatchAuthProbes` watch with

@@ -7,6 +7,9 @@
 /// - If no disk was lost, any quorum elects a leader, whenever the faults end.
 /// - If a quorum has its data, or one of two voters, every emptied member catches up.
 /// - A recovery keeps the writes in the survivor's log, applies none twice, and gives no revision twice.
+///
+/// Disks are also emptied during changes of members, and in the two sequences in which that does harm: beside
+/// members that lag, and beside a deposed leader.
 @NullMarked
 package dev.cetera.lab.sim.wipe;
 
