@@ -7,11 +7,16 @@
 /// The subpackages implement the contract:
 ///
 /// - `spi`: the configuration and services that a member is given.
-/// - `bootstrap`: opening or creating the data directory.
+/// - `bootstrap` and `join`: opening or creating the data directory, and entering a cluster.
 /// - `raft` and `apply`: the five loops that drive raft, the WAL, the state machine and the backend.
 /// - `snapshot`, `lease` and `task`: snapshot transfer, lease renewal and expiry, and background tasks.
+/// - `release`: the releases of the members, and changes of the cluster version.
+/// - `integrity`: comparing hashes and revisions with the other members.
+/// - `certificate`: the client certificates in use.
+/// - `failover`: hiding a slow disk, a cut link or a lost leader from clients.
 /// - `engine`: [dev.cetera.node.engine.Engine], which wires all of these and has no threads. Start there to read the
 ///   implementation.
+/// - `autopilot`: the automatic repair of a cluster.
 /// - `request`: the implementation of [Node].
 /// - `runtime`: the threads and the clock of a running member.
 @NullMarked
