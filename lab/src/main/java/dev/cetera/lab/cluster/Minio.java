@@ -1,5 +1,6 @@
 package dev.cetera.lab.cluster;
 
+import javax.net.ssl.HttpsURLConnection;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.LoopbackPorts;
 import java.io.IOException;
@@ -20,6 +21,7 @@ public final class Minio implements AutoCloseable {
     private final Path directory;
     private final String address;
     private @Nullable Process process;
+    private @Nullable ClusterTls tls;
 
     /// Reserves a port, without starting the server.
     public Minio(Path root) throws IOException {
@@ -30,13 +32,26 @@ public final class Minio implements AutoCloseable {
         }
     }
 
+    /// Makes the server use TLS from its next start. A client then needs the CA file as `AWS_CA_BUNDLE`.
+    public Minio withTls(ClusterTls files) throws IOException {
+        var certificates = Files.createDirectories(directory.resolve("certs"));
+        Files.copy(files.certificate(), certificates.resolve("public.crt"));
+        Files.copy(files.key(), certificates.resolve("private.key"));
+        tls = files;
+        return this;
+    }
+
+    private String url() {
+        return (tls == null ? "http://" : "https://") + address;
+    }
+
     /// Returns the variables with which a client reaches this server and no other address.
     public Map<String, String> environment() {
         return Map.of(
                 "AWS_ENDPOINT_URL",
-                "http://" + address,
+                url(),
                 "AWS_ENDPOINT_URL_S3",
-                "http://" + address,
+                url(),
                 "AWS_REGION",
                 "us-east-1",
                 "AWS_ACCESS_KEY_ID",
@@ -75,8 +90,11 @@ public final class Minio implements AutoCloseable {
     }
 
     private boolean isReady() throws IOException {
-        var url = URI.create("http://" + address + "/minio/health/cluster").toURL();
+        var url = URI.create(url() + "/minio/health/cluster").toURL();
         var connection = (HttpURLConnection) url.openConnection();
+        if (tls != null && connection instanceof HttpsURLConnection secure) {
+            secure.setSSLSocketFactory(tls.forHttp().getSocketFactory());
+        }
         connection.setReadTimeout((int) Cluster.WAIT_TIMEOUT.toMillis());
         try {
             return connection.getResponseCode() == HttpURLConnection.HTTP_OK;

@@ -1,5 +1,9 @@
 package dev.cetera.ctl.backup.store;
 
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.ExecutionException;
+import java.time.Duration;
+import java.io.InterruptedIOException;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -104,6 +108,24 @@ final class S3StoreTest {
             assertThat(new String(in.readAllBytes(), UTF_8)).isEqualTo("0123456789");
         }
         assertThat(requests).containsExactly("GET /bucket/a/b/x", "GET /bucket/a/b/x Range=bytes=4- If-Match=v1");
+    }
+
+    /// A signal interrupts a restore, which must then remove its files before the JVM exits.
+    @Test
+    void anInterruptEndsADownloadThatHasStalled() throws Exception {
+        server.createContext("/bucket/a/b/stalled", exchange -> exchange.sendResponseHeaders(200, 10));
+        try (var in = store.read("stalled")) {
+            var read = new FutureTask<>(in::readAllBytes);
+            var reader = Thread.ofPlatform().daemon().start(read);
+            assertThat(reader.join(Duration.ofMillis(100))).isFalse();
+
+            reader.interrupt();
+
+            assertThat(read)
+                    .failsWithin(Duration.ofSeconds(10))
+                    .withThrowableOfType(ExecutionException.class)
+                    .withCauseInstanceOf(InterruptedIOException.class);
+        }
     }
 
     @Test
