@@ -1,5 +1,6 @@
 package dev.cetera.rpc;
 
+import dev.cetera.entry.WireValidator;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
@@ -47,9 +48,9 @@ public final class RequestParser {
         return parse(read(in, maxBytes), parser);
     }
 
-    /// Parses one message. Its bytes fields alias the array instead of copying it. Unknown fields are dropped,
-    /// because they must not reach the raft log: protobuf-java treats a known field with the wrong wire type as
-    /// unknown, and it would produce an entry that no member can parse.
+    /// Parses one message. Its bytes fields alias the array instead of copying it. Unknown fields are dropped, so
+    /// that they do not reach the raft log. A known field with the wrong wire type is an error, as up to etcd 3.6:
+    /// protobuf-java would drop it too, and a transaction would then run without its comparison.
     ///
     /// @param bytes the encoded message, which must not be modified afterward
     public static <T extends Message> T parse(byte[] bytes, Parser<T> parser) throws StatusException {
@@ -59,6 +60,10 @@ public final class RequestParser {
             var message =
                     DiscardUnknownFieldsParser.wrap(parser).parseFrom(coded, ExtensionRegistryLite.getEmptyRegistry());
             coded.checkLastTagWas(0);
+            if (!WireValidator.of(message.getDescriptorForType()).accepts(bytes)) {
+                throw new InvalidProtocolBufferException("proto: wrong wireType for a field of "
+                        + message.getDescriptorForType().getName());
+            }
             return message;
         } catch (InvalidProtocolBufferException e) {
             throw malformed(e).asException();

@@ -1,5 +1,6 @@
 package dev.cetera.entry;
 
+import java.util.concurrent.ConcurrentHashMap;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.WireFormat;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Reads only tags and lengths and does not allocate. Recursion follows the nesting of the message, up to [#MAX_DEPTH].
 /// Immutable.
-final class WireValidator {
+public final class WireValidator {
     /// Far deeper than any member lets a client propose. etcd bounds nesting by its operation limit: 128 by
     /// default, with two messages for each.
     static final int MAX_DEPTH = 1000;
@@ -27,6 +28,8 @@ final class WireValidator {
     private record Field(
             int wireType, boolean packable, @Nullable WireValidator message) {}
 
+    private static final Map<Descriptor, WireValidator> BY_TYPE = new ConcurrentHashMap<>();
+
     static final WireValidator V3 = of(InternalRaftRequest.getDescriptor());
     static final WireValidator V2 = of(Request.getDescriptor());
 
@@ -34,8 +37,8 @@ final class WireValidator {
 
     private WireValidator() {}
 
-    static WireValidator of(Descriptor type) {
-        return of(type, new HashMap<>());
+    public static WireValidator of(Descriptor type) {
+        return BY_TYPE.computeIfAbsent(type, root -> of(root, new HashMap<>()));
     }
 
     private static WireValidator of(Descriptor type, Map<String, WireValidator> validators) {
@@ -56,7 +59,7 @@ final class WireValidator {
         return validator;
     }
 
-    boolean accepts(byte[] data) {
+    public boolean accepts(byte[] data) {
         return new Scan(data).readMessage(this, data.length, 0);
     }
 
