@@ -237,6 +237,19 @@ class StandardInputTest {
         assertRefused("user add root --no-password --new-user-password=secret", "", "give only one");
     }
 
+    /// Each such byte would become U+FFFD, so that any other invalid byte would do in the password.
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "user add u:secret\udcfc",
+                "user add u --new-user-password=secret\udcfc",
+                "user add m\udcfcller --no-password",
+                "role add r\udcf4le"
+            })
+    void aNewNameOrPasswordThatIsNotUtf8IsRefused(String line) {
+        assertRefused(line, "", "not UTF-8");
+    }
+
     @Test
     void promptsTakeAPhraseWithoutItsMark() {
         assertThat(sent(AuthUserChangePasswordRequest.class, "user passwd u", openPipe("\ufeffa b\r\na b\r\n"))

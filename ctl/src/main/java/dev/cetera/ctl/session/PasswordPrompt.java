@@ -67,7 +67,7 @@ public final class PasswordPrompt {
     ///
     /// @throws CommandException if it is not UTF-8, because the member would get another password
     public static String requireUtf8(String password) throws CommandException {
-        if (!RawText.bytes(password).isValidUtf8()) {
+        if (!RawText.isValidUtf8(password)) {
             throw CommandException.badArguments("the password on standard input is not UTF-8; convert it");
         }
         return password;

@@ -1,5 +1,6 @@
 package dev.cetera.ctl.command.auth;
 
+import dev.cetera.golang.RawText;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
@@ -49,6 +50,7 @@ public final class RoleCommands {
 
     private static void add(Session session) throws CommandException, IOException {
         session.require(session.args().size() == 1, "role add command requires role name as its argument.");
+        session.require(RawText.isValidUtf8(session.args().getFirst()), "the role's name is not UTF-8; convert it");
         var name = session.arg(0);
         var request = AuthRoleAddRequest.newBuilder().setName(name).build();
         var response = session.awaitOnce(AuthGrpc.getRoleAddMethod(), request);

@@ -1,5 +1,6 @@
 package dev.cetera.ctl.command.auth;
 
+import dev.cetera.golang.RawText;
 import dev.cetera.api.authpb.UserAddOptions;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthRoleGetRequest;
@@ -67,6 +68,9 @@ public final class UserCommands {
 
     private static void add(Session session) throws CommandException, IOException {
         session.require(session.args().size() == 1, "user add command requires user name as its argument.");
+        session.require(
+                RawText.isValidUtf8(session.args().getFirst() + session.flags().rawText("new-user-password")),
+                "the user's name or password is not UTF-8; convert it");
         var name = session.arg(0);
         var request = AuthUserAddRequest.newBuilder().setName(name);
         var passwordFlag = session.flags().text("new-user-password");
