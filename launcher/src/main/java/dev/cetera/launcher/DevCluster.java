@@ -1,7 +1,7 @@
 package dev.cetera.launcher;
 
-import com.google.common.io.RecursiveDeleteOption;
 import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
 import dev.cetera.config.CommandLine.Outcome;
 import dev.cetera.paths.NewPaths;
 import java.io.IOException;

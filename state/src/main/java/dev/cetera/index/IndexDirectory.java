@@ -6,7 +6,6 @@ import dev.cetera.disk.DiskFile;
 import dev.cetera.disk.OpenMode;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HexFormat;

@@ -1,8 +1,8 @@
 package dev.cetera.console.service;
 
-import java.net.http.HttpClient;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.net.http.HttpClient;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

@@ -1,17 +1,17 @@
 package dev.cetera.ctl.rpc;
 
-import java.util.Objects;
-import java.net.URI;
-import dev.cetera.console.service.ClientPortHttp;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import dev.cetera.console.service.ClientPortHttp;
 import dev.cetera.endpoint.EndpointAddress;
 import java.net.InetSocketAddress;
 import java.net.ProxySelector;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 

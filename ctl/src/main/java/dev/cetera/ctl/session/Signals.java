@@ -1,8 +1,8 @@
 package dev.cetera.ctl.session;
 
-import dev.cetera.signal.SignalHandler;
 import dev.cetera.client.CanceledException;
 import dev.cetera.client.EtcdException;
+import dev.cetera.signal.SignalHandler;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -56,7 +56,11 @@ final class MemberHttpTest {
 
     @Test
     void theTimeoutCoversTheBody() throws InterruptedException {
-        try (var http = connect(exchange -> exchange.sendResponseHeaders(200, 1), Duration.ofMillis(300))) {
+        HttpHandler headersOnly = exchange -> {
+            exchange.sendResponseHeaders(200, 1);
+            exchange.getResponseBody().flush();
+        };
+        try (var http = connect(headersOnly, Duration.ofMillis(300))) {
             assertThat(http.get(endpoint, "/version"))
                     .isEqualTo(new MemberHttp.Response(
                             0, "", "fetch error: Get http://" + endpoint + "/version: timed out"));

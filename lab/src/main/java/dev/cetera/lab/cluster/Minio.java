@@ -1,6 +1,5 @@
 package dev.cetera.lab.cluster;
 
-import javax.net.ssl.HttpsURLConnection;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.LoopbackPorts;
 import java.io.IOException;
@@ -9,6 +8,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import javax.net.ssl.HttpsURLConnection;
 import org.jspecify.annotations.Nullable;
 
 /// A real MinIO on loopback, with one bucket. Confined to one thread.

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /// Gives watch streams turns to send large responses while [WatchMemory] is short. A stream that has freed memory
-/// cannot take it again ahead of those that wait. This class accounts for the memory, and [TurnOrder] ranks the streams.
+/// cannot take it again ahead of those that wait. This class accounts for the memory; [TurnOrder] ranks them.
 ///
 /// A turn reserves the size of the response. A stream that is not slow keeps it while it is behind. Otherwise a slow
 /// one would take the memory after each of its responses.

@@ -1,6 +1,5 @@
 package dev.cetera.http.json;
 
-import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -9,6 +8,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleRevokePermissionRequest;
+import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.Compare;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.MemberRemoveRequest;
@@ -51,7 +51,7 @@ final class RequestReaderTest {
     @Test
     void noNameHasALoneSurrogate() throws MalformedRequestException {
         for (int unit = Character.MIN_SURROGATE; unit <= Character.MAX_SURROGATE; unit++) {
-            var encoded = new String(new char[] {0xed, (char) (0x80 | unit >> 6 & 0x3f), (char) (0x80 | unit & 0x3f)});
+            var encoded = new String(new char[] {0xed, (char) (0x80 + (unit >> 6) % 64), (char) (0x80 + unit % 64)});
             for (var spelling : List.of("\\u" + Integer.toHexString(unit), encoded)) {
                 var json = ("{\"name\":\"m" + spelling + "ller\"}").getBytes(ISO_8859_1);
                 assertThat(READER.read(json, AuthenticateRequest.getDefaultInstance())

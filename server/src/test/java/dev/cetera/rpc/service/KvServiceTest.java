@@ -132,21 +132,31 @@ final class KvServiceTest {
     /// Without its lease the put would be permanent, and without its comparison the transaction unconditional.
     @Test
     void aFieldWithTheWrongWireTypeIsRefusedAtAnyDepth() {
-        var text = UnknownFieldSet.Field.newBuilder().addLengthDelimited(bytes("7")).build();
+        var text = UnknownFieldSet.Field.newBuilder()
+                .addLengthDelimited(bytes("7"))
+                .build();
         var number = UnknownFieldSet.Field.newBuilder().addVarint(7).build();
         var leased = put("b").toBuilder()
-                .setUnknownFields(UnknownFieldSet.newBuilder().addField(PutRequest.LEASE_FIELD_NUMBER, text).build())
+                .setUnknownFields(UnknownFieldSet.newBuilder()
+                        .addField(PutRequest.LEASE_FIELD_NUMBER, text)
+                        .build())
                 .build();
-        var nested = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(leased)).build();
+        var nested = TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder().setRequestPut(leased))
+                .build();
         var compared = TxnRequest.newBuilder()
-                .setUnknownFields(UnknownFieldSet.newBuilder().addField(TxnRequest.COMPARE_FIELD_NUMBER, number).build())
+                .setUnknownFields(UnknownFieldSet.newBuilder()
+                        .addField(TxnRequest.COMPARE_FIELD_NUMBER, number)
+                        .build())
                 .addSuccess(putOp("b"))
                 .build();
 
         for (Runnable call : List.<Runnable>of(() -> kv.put(leased), () -> kv.txn(nested), () -> kv.txn(compared))) {
             assertThatThrownBy(call::run).hasMessageContainingAll("INTERNAL", "proto: wrong wireType");
         }
-        assertThat(kv.range(RangeRequest.newBuilder().setKey(bytes("b")).build()).getCount()).isZero();
+        assertThat(kv.range(RangeRequest.newBuilder().setKey(bytes("b")).build())
+                        .getCount())
+                .isZero();
     }
 
     @Test

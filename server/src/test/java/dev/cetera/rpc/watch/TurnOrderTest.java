@@ -120,15 +120,18 @@ final class TurnOrderTest {
     /// Every stream waits again at once after its turn.
     @Test
     void noStreamStarves() {
+        var paces = List.of(Pace.values());
+        long nowNanos = 0;
         for (long seed : Seeds.range(0, 200)) {
             var random = new Random(seed);
             var all = new ArrayList<Waiter>();
             for (int i = 0; i < 12; i++) {
-                all.add(add("s" + i, Pace.values()[random.nextInt(Pace.values().length)], random.nextInt(100)));
+                all.add(add("s" + i, paces.get(random.nextInt(paces.size())), random.nextInt(100)));
             }
             var unserved = new ArrayList<>(all);
             for (int turn = 0; turn < 200; turn++) {
-                var waiter = take(turn * TurnQueue.TURN_NANOS / 10);
+                nowNanos += TurnQueue.TURN_NANOS / 10;
+                var waiter = take(nowNanos);
                 unserved.remove(waiter);
                 order.add(waiter);
             }

@@ -26,8 +26,8 @@ import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.SdkHttpResponse;
 
 /// Sends the SDK's requests with the JDK's [HttpClient]. The SDK's own adapter for `HttpURLConnection` loses the error
-/// with which a store refuses a large upload in place of `100 Continue`. With its `Apache5HttpClient`, an interrupt does
-/// not end a download that has stalled, so a restore would not clean up after a signal. Thread-safe.
+/// with which a store refuses a large upload in place of `100 Continue`. With its `Apache5HttpClient`, an interrupt
+/// does not end a download that has stalled, so a restore would not clean up after a signal. Thread-safe.
 final class S3HttpClient implements SdkHttpClient {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(20);

@@ -1,6 +1,5 @@
 package dev.cetera.ctl.command.auth;
 
-import dev.cetera.golang.RawText;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
@@ -18,6 +17,7 @@ import dev.cetera.ctl.print.RangeEnds;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.session.SurplusArguments;
+import dev.cetera.golang.RawText;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;

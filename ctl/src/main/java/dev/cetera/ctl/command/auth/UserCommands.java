@@ -1,6 +1,5 @@
 package dev.cetera.ctl.command.auth;
 
-import dev.cetera.golang.RawText;
 import dev.cetera.api.authpb.UserAddOptions;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthRoleGetRequest;
@@ -17,6 +16,7 @@ import dev.cetera.ctl.print.AuthPrinter;
 import dev.cetera.ctl.print.Printable;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.golang.RawText;
 import java.io.IOException;
 import java.util.List;
 

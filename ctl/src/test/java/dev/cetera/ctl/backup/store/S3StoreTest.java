@@ -1,9 +1,5 @@
 package dev.cetera.ctl.backup.store;
 
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.ExecutionException;
-import java.time.Duration;
-import java.io.InterruptedIOException;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,15 +7,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.NoSuchFileException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -113,7 +113,10 @@ final class S3StoreTest {
     /// A signal interrupts a restore, which must then remove its files before the JVM exits.
     @Test
     void anInterruptEndsADownloadThatHasStalled() throws Exception {
-        server.createContext("/bucket/a/b/stalled", exchange -> exchange.sendResponseHeaders(200, 10));
+        server.createContext("/bucket/a/b/stalled", exchange -> {
+ exchange.sendResponseHeaders(200, 10);
+ exchange.getResponseBody().flush();
+ });
         try (var in = store.read("stalled")) {
             var read = new FutureTask<>(in::readAllBytes);
             var reader = Thread.ofPlatform().daemon().start(read);

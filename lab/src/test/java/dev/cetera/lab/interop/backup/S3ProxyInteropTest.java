@@ -64,7 +64,9 @@ class S3ProxyInteropTest {
 
         var wrongProxy = "http://user:wrong@" + address;
         var refused = open(environment, Map.of(variable, wrongProxy));
-        assertThatThrownBy(() -> refused.list("", "")).hasMessageContaining("401").hasMessageNotContaining("wrong");
+        assertThatThrownBy(() -> refused.list("", ""))
+                .hasMessageContaining("401")
+                .hasMessageNotContaining("wrong");
 
         var exempt = open(environment, Map.of(variable, wrongProxy, "NO_PROXY", "example.com, 127.0.0.1"));
         assertThat(exempt.list("", "")).containsExactly("a");
