@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
+import java.net.Proxy;
 import java.net.SocketTimeoutException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -23,6 +24,7 @@ import software.amazon.awssdk.http.ExecutableHttpRequest;
 import software.amazon.awssdk.http.HttpExecuteRequest;
 import software.amazon.awssdk.http.HttpExecuteResponse;
 import software.amazon.awssdk.http.SdkHttpClient;
+import software.amazon.awssdk.http.SdkHttpRequest;
 import software.amazon.awssdk.http.SdkHttpResponse;
 
 /// Sends the SDK's requests with the JDK's [HttpClient]. The SDK's own adapter for `HttpURLConnection` loses the error
@@ -76,8 +78,7 @@ final class S3HttpClient implements SdkHttpClient {
                 .orElseGet(BodyPublishers::noBody);
         var builder = HttpRequest.newBuilder(sdkRequest.getUri())
                 .method(sdkRequest.method().name(), body)
-                .expectContinue(
-                        length > 0 && sdkRequest.firstMatchingHeader("Expect").isPresent())
+                .expectContinue(length > 0 && asksToContinue(sdkRequest))
                 .timeout(READ_TIMEOUT.plusSeconds(length / S3Bucket.MIN_BYTES_PER_SECOND));
         sdkRequest.forEachHeader((name, values) -> {
             if (!RESTRICTED_HEADERS.contains(name.toLowerCase(Locale.ROOT))) {
@@ -86,6 +87,14 @@ final class S3HttpClient implements SdkHttpClient {
         });
         proxies.authorization(sdkRequest.getUri()).ifPresent(value -> builder.header("Proxy-Authorization", value));
         return builder.build();
+    }
+
+    /// A proxy that reads the request may forward `100 Continue` only after the body, as Tinyproxy does. The JDK's
+    /// client would take that for the final response.
+    private boolean asksToContinue(SdkHttpRequest request) {
+        return request.firstMatchingHeader("Expect").isPresent()
+                && (request.protocol().equals("https")
+                        || proxies.select(request.getUri()).getFirst().type() == Proxy.Type.DIRECT);
     }
 
     private HttpExecuteResponse send(HttpRequest request) throws IOException {

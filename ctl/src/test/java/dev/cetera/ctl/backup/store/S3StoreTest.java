@@ -114,9 +114,9 @@ final class S3StoreTest {
     @Test
     void anInterruptEndsADownloadThatHasStalled() throws Exception {
         server.createContext("/bucket/a/b/stalled", exchange -> {
- exchange.sendResponseHeaders(200, 10);
- exchange.getResponseBody().flush();
- });
+            exchange.sendResponseHeaders(200, 10);
+            exchange.getResponseBody().flush();
+        });
         try (var in = store.read("stalled")) {
             var read = new FutureTask<>(in::readAllBytes);
             var reader = Thread.ofPlatform().daemon().start(read);
