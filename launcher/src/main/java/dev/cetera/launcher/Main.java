@@ -19,7 +19,6 @@ import dev.cetera.embed.NodeFactory;
 import dev.cetera.embed.PathCheck;
 import dev.cetera.embed.Standalone;
 import dev.cetera.heap.HeapPlan;
-import dev.cetera.http2.GrpcTcpMetrics;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.logs.Logs;
@@ -246,7 +245,6 @@ public final class Main {
 
     private int serve(Config config, ClientSockets sockets, NodeFactory nodeFactory, Logs logs, SystemdNotifier systemd)
             throws InterruptedException {
-        boolean _ = GrpcTcpMetrics.disable();
         var signalExitCode = new CompletableFuture<Integer>();
         var stopping = new AtomicBoolean();
         Signals.installHandler(Signals.IgnoredInterrupt.HANDLED, signal -> {
