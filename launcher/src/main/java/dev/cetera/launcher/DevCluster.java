@@ -1,7 +1,5 @@
 package dev.cetera.launcher;
 
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
 import dev.cetera.config.CommandLine.Outcome;
 import dev.cetera.paths.NewPaths;
 import java.io.IOException;
@@ -13,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -68,7 +67,7 @@ final class DevCluster {
                 return new DevCluster(options, directory, out).run();
             } finally {
                 if (temporary) {
-                    MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
+                    deleteTree(directory);
                 }
             }
         } catch (IOException e) {
@@ -178,5 +177,14 @@ final class DevCluster {
 
     private String joinMembers(Function<DevMember, String> mapper) {
         return members.stream().map(mapper).collect(Collectors.joining(","));
+    }
+
+    /// Guava's `MoreFiles.deleteRecursively` fails in a temporary directory that may not be listed, as with mode 1733.
+    private static void deleteTree(Path root) throws IOException {
+        try (var paths = Files.walk(root)) {
+            for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(path);
+            }
+        }
     }
 }
