@@ -3,6 +3,8 @@ package dev.cetera.embed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.ClusterGrpc;
 import dev.cetera.api.etcdserverpb.KVGrpc;
@@ -22,6 +24,7 @@ import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -74,6 +77,26 @@ final class MalformedRequestsTest {
                         () -> ClientCalls.blockingServerStreamingCall(member.channel(), raw, options, request)
                                 .forEachRemaining(_ -> {}))
                 .getStatus();
+    }
+
+    /// Sends each field as `fixed32`, which none of them is.
+    @Test
+    void everyRpcRejectsAFieldWithTheWrongWireType(@TempDir Path dir) throws Exception {
+        try (var member = new RunningMember(dir)) {
+            for (var method : (Iterable<MethodDescriptor<?, ?>>) methods()::iterator) {
+                var marshaller = (MethodDescriptor.PrototypeMarshaller<?>) method.getRequestMarshaller();
+                var prototype = (Message) Objects.requireNonNull(marshaller.getMessagePrototype());
+                var value = UnknownFieldSet.Field.newBuilder().addFixed32(7).build();
+                for (var field : prototype.getDescriptorForType().getFields()) {
+                    var request = UnknownFieldSet.newBuilder()
+                            .addField(field.getNumber(), value)
+                            .build();
+                    assertThat(callStatus(member, method, request.toByteArray()).getDescription())
+                            .as("%s", field)
+                            .startsWith("grpc: error unmarshalling request: proto: wrong wireType");
+                }
+            }
+        }
     }
 
     @Test

@@ -1,11 +1,13 @@
 package dev.cetera.rpc.interceptor;
 
+import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.rpc.ByteArrayMessage;
 import dev.cetera.rpc.CallMemory;
 import dev.cetera.rpc.RequestParser;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
@@ -20,16 +22,19 @@ import java.io.InputStream;
 /// rejected with etcd's error message. grpc-java would treat it as a service failure and log a 30-line stack trace each
 /// time. Thread-safe.
 public final class RequestParsingGuard implements ServerInterceptor {
+    private final ServerServiceDefinition generated;
     private final int maxRequestBytes;
 
-    private RequestParsingGuard(int maxRequestBytes) {
+    private RequestParsingGuard(ServerServiceDefinition generated, int maxRequestBytes) {
+        this.generated = generated;
         this.maxRequestBytes = maxRequestBytes;
     }
 
     /// Wraps a service whose requests may have at most `maxRequestBytes` bytes.
     public static ServerServiceDefinition service(ServerServiceDefinition generated, int maxRequestBytes) {
         return ServerInterceptors.intercept(
-                ServerInterceptors.useInputStreamMessages(generated), new RequestParsingGuard(maxRequestBytes));
+                ServerInterceptors.useInputStreamMessages(generated),
+                new RequestParsingGuard(generated, maxRequestBytes));
     }
 
     /// Intercepts a call whose requests are input streams, because [#service] wraps the service that way.
@@ -60,6 +65,7 @@ public final class RequestParsingGuard implements ServerInterceptor {
             try {
                 var bytes = RequestParser.read((InputStream) message, maxRequestBytes);
                 if (memory.admit(bytes.length)) {
+                    requireValid(bytes);
                     super.onMessage((Q) new ByteArrayMessage(bytes));
                 } else {
                     reject(Refusal.TOO_MANY_REQUESTS.status());
@@ -69,6 +75,16 @@ public final class RequestParsingGuard implements ServerInterceptor {
             } catch (StatusRuntimeException e) {
                 var cause = e.getCause();
                 reject(RequestParser.malformed(cause == null ? e : cause));
+            }
+        }
+
+        /// The generated parser would drop a field with the wrong wire type.
+        private void requireValid(byte[] bytes) throws StatusException {
+            var method = generated.getMethod(call.getMethodDescriptor().getFullMethodName());
+            if (method != null
+                    && method.getMethodDescriptor().getRequestMarshaller() instanceof PrototypeMarshaller<?> marshaller
+                    && marshaller.getMessagePrototype() instanceof Message prototype) {
+                var _ = RequestParser.parse(bytes, prototype.getParserForType());
             }
         }
 
