@@ -49,7 +49,8 @@ final class BulkSuite {
         this.member = run.cluster().member(0);
         this.directory = member.dataDir().resolveSibling("bulk");
         this.etcdctl = run.commandLine(run.tool("etcdctl"), member).withFlags("--command-timeout=10m");
-        this.etcdutl = Program.named(run.tool("etcdutl").toString());
+        this.etcdutl = Program.named(run.tool("etcdutl").toString())
+                .withEnvironment(run.program().environment());
     }
 
     static void measure(Run run) throws IOException, InterruptedException {
