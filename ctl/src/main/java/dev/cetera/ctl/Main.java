@@ -105,6 +105,8 @@ public final class Main {
     public static void main(String[] arguments) {
         Signals.restoreDefaultAction();
         ProcessTree.claimProcess();
+        // The JDK would withhold the user of an S3 proxy's URL from CONNECT. It reads this at the first HTTP request.
+        System.getProperties().putIfAbsent("jdk.http.auth.tunneling.disabledSchemes", "");
         // Library logs appear only with --debug. The commands report failures themselves.
         if (!List.of(arguments).contains("--debug")) {
             GRPC_LOGGER.setLevel(Level.OFF);

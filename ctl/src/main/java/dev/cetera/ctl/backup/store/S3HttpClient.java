@@ -41,8 +41,6 @@ final class S3HttpClient implements SdkHttpClient {
     private final ProxySettings proxies;
 
     S3HttpClient(SSLContext tls, ProxySettings proxies) {
-        // The JDK would otherwise withhold the user of a proxy's URL from a CONNECT request.
-        System.getProperties().putIfAbsent("jdk.http.auth.tunneling.disabledSchemes", "");
         this.proxies = proxies;
         this.client = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)

@@ -1,13 +1,17 @@
 package dev.cetera.lab.interop.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cetera.ctl.backup.store.ObjectStore;
+import dev.cetera.client.Client;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
+import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Minio;
+import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
+import dev.cetera.lab.interop.CommandLines;
+import dev.cetera.lab.interop.CommandLines.Line;
+import dev.cetera.lab.interop.CommandLines.Result;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.LoopbackPorts;
 import dev.cetera.testkit.TestScope;
@@ -15,8 +19,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,14 +31,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("release")
 class S3ProxyInteropTest {
     /// More than a socket's buffers hold, so that a refusal arrives during the upload.
-    private static final int OBJECT_BYTES = 6 << 20;
+    private static final int MEGABYTES = 6;
+
+    private static final String SNAPSHOT = Minio.BUCKET + "/a.db";
 
     @RegisterExtension
     final TestScope scope = new TestScope();
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void transfersAndRefusalsPassTheProxy(boolean tls) throws IOException {
+    void transfersAndRefusalsPassTheProxy(boolean tls) throws Exception {
         var dir = scope.directory();
         var minio = scope.closing(new Minio(dir));
         var environment = new HashMap<String, String>();
@@ -48,34 +54,45 @@ class S3ProxyInteropTest {
         var variable = tls ? "HTTPS_PROXY" : "http_proxy";
         var address = "127.0.0.1:" + startProxy(dir, log);
         environment.put(variable, "http://user:secret@" + address);
-        var bytes = new byte[OBJECT_BYTES];
-        new Random(1).nextBytes(bytes);
-        var object = ObjectStore.Source.of(bytes, bytes.length);
-
-        var store = open(environment, Map.of());
-        assertThat(store.create("a", object)).isTrue();
-        try (var in = store.read("a")) {
-            assertThat(in.readAllBytes()).isEqualTo(bytes);
+        var member = scope.closing(Member.create(dir, "source")).start(Program.underTest());
+        try (var client = Client.builder()
+                .endpoints(member.endpoint())
+                .timeout(Cluster.WAIT_TIMEOUT)
+                .connect()) {
+            for (int i = 0; i < MEGABYTES; i++) {
+                client.kv().put("key/" + i, "v".repeat(1_000_000));
+            }
         }
+        var cli = new CommandLines(member.endpoint(), dir);
+        var save = "--endpoints=" + member.endpoint() + " snapshot save " + SNAPSHOT;
+        var status = "snapshot status " + SNAPSHOT;
+
+        var saved = run(cli, save, environment, Map.of());
+        assertThat(saved.code()).as(saved.err()).isZero();
+        assertThat(run(cli, status, environment, Map.of()).out()).contains(", " + (MEGABYTES + 1) + ", ");
         assertThat(Files.readString(log)).contains(tls ? "CONNECT 127.0.0.1:" : "PUT http://127.0.0.1:");
 
-        var wrongKey = open(environment, Map.of("AWS_SECRET_ACCESS_KEY", "wrong"));
-        assertThatThrownBy(() -> wrongKey.create("b", object)).hasMessageContaining("(403 SignatureDoesNotMatch)");
+        assertThat(run(cli, save, environment, Map.of("AWS_SECRET_ACCESS_KEY", "wrong"))
+                        .err())
+                .contains("(403 SignatureDoesNotMatch)");
 
         var wrongProxy = "http://user:wrong@" + address;
-        var refused = open(environment, Map.of(variable, wrongProxy));
-        assertThatThrownBy(() -> refused.list("", ""))
-                .hasMessageContaining("401")
-                .hasMessageNotContaining("wrong");
-
-        var exempt = open(environment, Map.of(variable, wrongProxy, "NO_PROXY", "example.com, 127.0.0.1"));
-        assertThat(exempt.list("", "")).containsExactly("a");
+        assertThat(run(cli, status, environment, Map.of(variable, wrongProxy)).err())
+                .contains("401")
+                .doesNotContain("wrong");
+        var exempt = run(cli, status, environment, Map.of(variable, wrongProxy, "no_proxy", "example.com, 127.0.0.1"));
+        assertThat(exempt.code()).as(exempt.err()).isZero();
     }
 
-    private ObjectStore open(Map<String, String> environment, Map<String, String> changes) throws IOException {
+    /// Runs a process, because the JDK reads its rules for proxies once.
+    private static Result run(
+            CommandLines cli, String line, Map<String, String> environment, Map<String, String> changes)
+            throws IOException, InterruptedException {
         var changed = new HashMap<>(environment);
         changed.putAll(changes);
-        return scope.closing(ObjectStore.forLocation(Minio.BUCKET + "/cluster", changed));
+        changed.put("CETERA_BUILD", "never");
+        return cli.runProcess(
+                List.of(Program.repository().resolve("bin/ceteractl").toString()), changed, Line.of(line));
     }
 
     /// Returns the proxy's port.
