@@ -7,26 +7,21 @@ import dev.cetera.lab.cluster.Directories;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.Ceteractl;
-import dev.cetera.lab.interop.Namespaces;
+import dev.cetera.lab.interop.LastRelease;
 import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Collections;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// A cluster of the last released commit upgrades one member at a time, under constant writes and with autopilot. That
-/// commit is built from the repository's history, unless the property `cetera.released` names its `bin/cetera`.
+/// A cluster of the last released commit upgrades one member at a time, under constant writes and with autopilot.
 @Tag("release")
 class LastReleaseInteropTest {
     private static final Program CETERA = MixedCluster.CETERA.withDefaultRelease();
-    private static final String COMMIT = "1d39273d";
 
     @RegisterExtension
     static final TestScope BUILD_SCOPE = new TestScope();
@@ -38,21 +33,7 @@ class LastReleaseInteropTest {
 
     @BeforeAll
     static void build() throws IOException, InterruptedException {
-        var checkout = BUILD_SCOPE.directory();
-        var given = System.getProperty("cetera.released");
-        // The option omits the AOT training.
-        released = new Program(
-                COMMIT,
-                List.of(Objects.requireNonNullElse(given, checkout + "/bin/cetera")),
-                Map.of("CETERA_JAVA_OPTS", "-Xshare:auto -XX:TieredStopAtLevel=1"));
-        if (given == null) {
-            var script = "git -C \"$0\" archive $1 | tar --extract; bin/cetera --version";
-            var build =
-                    new ProcessBuilder("sh", "-ec", script, Program.repository().toString(), COMMIT);
-            build.environment().remove("CETERA_BUILD");
-            build.environment().putAll(released.environment());
-            var _ = Namespaces.run(build.directory(checkout.toFile()).redirectErrorStream(true));
-        }
+        released = LastRelease.build(BUILD_SCOPE.directory()).member();
     }
 
     /// The upgraded members have no flag for the release.

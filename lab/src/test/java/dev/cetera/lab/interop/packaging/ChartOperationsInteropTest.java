@@ -7,11 +7,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.Gson;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
+import dev.cetera.client.Client;
+import dev.cetera.client.EtcdException;
+import dev.cetera.client.Key;
+import dev.cetera.client.KeyRange;
+import dev.cetera.client.KeyValue;
+import dev.cetera.client.Value;
 import dev.cetera.lab.cluster.AgeKeyFile;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Minio;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.Ceteractl;
+import dev.cetera.lab.interop.LastRelease;
 import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
@@ -37,6 +44,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class ChartOperationsInteropTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final String WAIT_FLAGS = " --wait --timeout=" + TIMEOUT.toSeconds() + "s";
+    private static final String LAST_IMAGE = " --set=image.tag=" + LastRelease.COMMIT;
     /// A resource of cert-manager, without a schema.
     private static final String CRD_TEMPLATE = """
             {"metadata": {"name": "PLURAL.cert-manager.io"},
@@ -49,6 +57,7 @@ class ChartOperationsInteropTest {
 
     private static ControlPlane controlPlane;
     private static Kubelet kubelet;
+    private static LastRelease last;
 
     /// The name of the release, of its namespace and of its StatefulSet.
     private String release = "";
@@ -60,6 +69,8 @@ class ChartOperationsInteropTest {
     static void startKubernetes() throws Exception {
         controlPlane = new ControlPlane(SCOPE);
         kubelet = SCOPE.closing(new Kubelet(controlPlane, SCOPE.directory()));
+        last = LastRelease.build(SCOPE.directory());
+        kubelet.provideImage(LastRelease.COMMIT, last.member());
     }
 
     @AfterEach
@@ -72,13 +83,15 @@ class ChartOperationsInteropTest {
     }
 
     @Test
-    void releaseFromThePreviousChartUpgradesScalesAndHeals() throws Exception {
+    void openClusterOfTheLastReleaseUpgradesScalesAndHeals() throws Exception {
         createNamespace("cetera-a");
-        var previousChart = SCOPE.directory().resolve("first.tgz");
+        // Later upgrades reuse the values of this chart, which lack several keys.
+        var firstChart = SCOPE.directory().resolve("first.tgz");
         try (var in = requireNonNull(getClass().getResourceAsStream("chart-6b7a59f8.tgz"))) {
-            Files.copy(in, previousChart);
+            Files.copy(in, firstChart);
         }
-        helm("install RELEASE " + previousChart + WAIT_FLAGS).result();
+        helm("install RELEASE " + firstChart + LAST_IMAGE + WAIT_FLAGS).result();
+        helm("upgrade RELEASE " + last.chart() + " --reuse-values" + WAIT_FLAGS).result();
         ctl("put key value");
         ctl("user add root:secret");
         ctl("auth enable");
@@ -91,10 +104,11 @@ class ChartOperationsInteropTest {
                 .contains("--reuse-values --set allowOpenAccess=true");
         kubelet.resetRecords();
         kubelet.useOptionsOf(Program.asShipped());
-        helm(upgrade + "auth.rootSecretName=root,allowOpenAccess=true").result();
+        runUnderWrites(upgrade + "auth.rootSecretName=root,allowOpenAccess=true,image.tag=");
         kubelet.useOptionsOf(Program.underTest());
         assertThat(kubelet.starts()).containsExactly(pod(2), pod(1), pod(0));
         assertThat(kubelet.minReady()).isEqualTo(2);
+        assertThat(memberIds(3)).isEqualTo(ids);
 
         kubelet.resetRecords();
         helm(upgrade + "replicaCount=5").result();
@@ -120,28 +134,70 @@ class ChartOperationsInteropTest {
         assertThat(ctl("get key --consistency=s")).isEqualTo("key\nvalue");
     }
 
+    /// Runs Helm while a client writes, and checks that every acknowledged key is stored.
+    private void runUnderWrites(String helmLine) throws Exception {
+        var endpoints = IntStream.range(0, 3).mapToObj(ordinal -> kubelet.clientUrl(pod(ordinal)));
+        try (var client = Client.builder()
+                .endpoints(endpoints.toArray(String[]::new))
+                .login("root", "secret")
+                .connect()) {
+            var job = helm(helmLine);
+            var acknowledged = new ArrayList<Key>();
+            for (int i = 0; job.isAlive(); i++) {
+                var key = Key.of("written/" + i);
+                try {
+                    client.kv().within(Duration.ofSeconds(5)).put(key, Value.of("x"));
+                    acknowledged.add(key);
+                } catch (EtcdException _) {
+                    // A put that is in flight when its member stops has an unknown outcome.
+                }
+                Thread.sleep(Duration.ofMillis(50));
+            }
+            job.result();
+            assertThat(acknowledged).isNotEmpty();
+            assertThat(client.kv().get(KeyRange.prefix("written/")).kvs())
+                    .extracting(KeyValue::key)
+                    .containsAll(acknowledged);
+        }
+    }
+
+    @Test
+    void clusterOfTheLastReleaseWithTlsAndARecorderUpgradesWithItsValues() throws Exception {
+        createNamespace("cetera-d");
+        createClusterCa();
+        var store = startStore();
+        var backup = Minio.BUCKET + "/upgraded";
+        helm("install RELEASE " + last.chart() + WAIT_FLAGS + LAST_IMAGE
+                        + ",tls.clusterCa.secretName=ca,s3.secretName=s3,backup.to=" + backup)
+                .result();
+        ctl("put key old");
+        awaitRecorded(store, backup, 2);
+        var ids = memberIds(3);
+
+        kubelet.resetRecords();
+        helm("upgrade RELEASE CHART --reuse-values --set=image.tag=" + WAIT_FLAGS)
+                .result();
+
+        assertThat(kubelet.starts()).containsSubsequence(pod(2), pod(1), pod(0)).hasSize(4);
+        assertThat(kubelet.minReady()).isEqualTo(2);
+        assertThat(memberIds(3)).isEqualTo(ids);
+        assertThat(ctl("put key new --prev-kv")).isEqualTo("OK\nkey\nold");
+        awaitRecorded(store, backup, 3);
+    }
+
     @Test
     void helmReleaseWithClusterCaIsBackedUpRecoversAndScalesDown() throws Exception {
         createNamespace("cetera-c");
-        var file = SCOPE.directory().resolve("cluster.pem");
-        var client = SCOPE.directory().resolve("alice");
-        Ceteractl.OFFLINE.runOk("ca init " + file);
-        Ceteractl.OFFLINE.runOk("ca issue " + file + " alice --output-dir=" + client);
-        createSecret("ca", Map.of("cluster.pem", Files.readString(file)));
-        var store = SCOPE.closing(
-                        new Minio(Files.createDirectory(SCOPE.directory().resolve("store-c"))))
-                .start();
-        createSecret("s3", store.environment());
+        createClusterCa();
+        var store = startStore();
         var backup = Minio.BUCKET + "/cluster-ca";
         var install = "install RELEASE CHART" + WAIT_FLAGS
                 + " --set=tls.clusterCa.secretName=ca,replicaCount=2,s3.secretName=s3,backup.to=" + backup;
         assertThat(helmError(install + ",tls.peer.secretName=peer")).contains("must keep their defaults");
 
         helm(install).result();
-        scheme = "https";
-        credentials = " --cacert=DIR/ca.crt --cert=DIR/alice.crt --key=DIR/alice.key".replace("DIR", client.toString());
         ctl("put key recorded");
-        awaitFirstPut(store, backup);
+        awaitRecorded(store, backup, 2);
 
         loseVolume(1);
         credentials = "";
@@ -156,22 +212,40 @@ class ChartOperationsInteropTest {
         memberIds(1);
     }
 
-    private void awaitFirstPut(Minio store, String backup) {
+    /// Creates the secret `ca`, and makes [#ctl] use a certificate of it.
+    private void createClusterCa() throws Exception {
+        var file = SCOPE.directory().resolve(release + ".pem");
+        var client = SCOPE.directory().resolve(release + "-client");
+        Ceteractl.OFFLINE.runOk("ca init " + file);
+        Ceteractl.OFFLINE.runOk("ca issue " + file + " alice --output-dir=" + client);
+        createSecret("ca", Map.of("cluster.pem", Files.readString(file)));
+        scheme = "https";
+        credentials = " --cacert=DIR/ca.crt --cert=DIR/alice.crt --key=DIR/alice.key".replace("DIR", client.toString());
+    }
+
+    /// Starts an object store, and creates the secret `s3` for it.
+    private Minio startStore() throws Exception {
+        var directory = Files.createDirectory(SCOPE.directory().resolve(release + "-store"));
+        var store = SCOPE.closing(new Minio(directory)).start();
+        createSecret("s3", store.environment());
+        return store;
+    }
+
+    private void awaitRecorded(Minio store, String backup, long revision) {
         var listCommand = new ArrayList<>(List.of("env"));
         store.environment().forEach((name, value) -> listCommand.add(name + "=" + value));
         listCommand.addAll(List.of("ceteractl", "backup", "list", "--from=" + backup, "--write-out=json"));
-        await("the put in the backup", TIMEOUT, () -> {
+        await("revision " + revision + " in the backup", TIMEOUT, () -> {
             var list = kubelet.exec(pod(0), listCommand);
-            return list.exitCode() == 0 && lastRevision(list.result()) >= 2;
+            return list.exitCode() == 0 && lastRevision(list.result()) >= revision;
         });
     }
 
     @Test
     void helmReleaseWithCertManagerIsBackedUpAndRestored() throws Exception {
         createNamespace("cetera-b");
-        var store = SCOPE.closing(new Minio(SCOPE.directory())).start();
+        var store = startStore();
         var key = AgeKeyFile.create(SCOPE.directory().resolve("key.txt"));
-        createSecret("s3", store.environment());
         createSecret("identity", Map.of("key.txt", Files.readString(key.file())));
         var backup = Minio.BUCKET + "/chart";
         var install = "install RELEASE CHART --set=tls.client.certManager=true,tls.peer.certManager=true"
@@ -185,7 +259,7 @@ class ChartOperationsInteropTest {
         credentials = " --cacert=DIR/ca.crt --cert=DIR/tls.crt --key=DIR/tls.key".replace("DIR", "/etc/cetera/client");
         awaitReady(0);
         ctl("put key recorded");
-        awaitFirstPut(store, backup);
+        awaitRecorded(store, backup, 2);
 
         uninstall();
         var restore = install + ",replicaCount=2,restore.from=" + backup + WAIT_FLAGS;

@@ -3,6 +3,7 @@ package dev.cetera.lab.interop.packaging;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
+import static java.util.Objects.requireNonNull;
 
 import com.google.gson.JsonElement;
 import dev.cetera.lab.cluster.Cluster;
@@ -32,7 +33,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A stand-in for the scheduler, the kubelet, volumes and DNS. It runs the one container of each pod as a process of
-/// this checkout, restarts it, and reports its readiness and its end.
+/// this checkout or of [another][#provideImage], restarts it, and reports its readiness and its end.
 ///
 /// Nothing is isolated. Instead, the command and the variables are rewritten: `0.0.0.0` becomes the pod's own loopback
 /// address, the chart's ports become free ones, and mount points become directories. A claim's directory is named by
@@ -49,6 +50,9 @@ final class Kubelet implements AutoCloseable {
     private final Path directory;
     private final Map<String, String> baseEnvironment;
     private volatile Program program = Program.underTest();
+    /// By tag.
+    private final Map<String, Program> images = new HashMap<>();
+
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final Map<String, String> ports = new HashMap<>();
@@ -71,7 +75,7 @@ final class Kubelet implements AutoCloseable {
             }
         }
         baseEnvironment = new HashMap<>();
-        baseEnvironment.put("PATH", Program.repository().resolve("bin") + ":/usr/bin:/bin");
+        baseEnvironment.put("CETERA_BUILD", "never");
         baseEnvironment.put("JAVA_HOME", System.getProperty("java.home"));
         baseEnvironment.put("HOME", directory.toString());
         baseEnvironment.put("AWS_EC2_METADATA_DISABLED", "true");
@@ -86,6 +90,16 @@ final class Kubelet implements AutoCloseable {
     /// Starts later containers with the JVM options of this program.
     void useOptionsOf(Program next) {
         program = next;
+    }
+
+    /// Runs the containers whose image has this tag from the checkout of `member`.
+    synchronized void provideImage(String tag, Program member) {
+        images.put(tag, member);
+    }
+
+    /// Returns the URL of a pod's client port without TLS.
+    synchronized String clientUrl(String pod) {
+        return "http://" + address(pod) + ports.get(":2379");
     }
 
     /// Returns the pod's name for each start of a container since [#resetRecords].
@@ -119,9 +133,7 @@ final class Kubelet implements AutoCloseable {
                 .findFirst()
                 .orElseThrow();
         var commandLine = new ArrayList<>(List.of("env", "-i"));
-        baseEnvironment.forEach((variable, value) -> commandLine.add(variable + "=" + value));
-        program.environment().forEach((variable, value) -> commandLine.add(variable + "=" + value));
-        pod.variables().forEach((variable, value) -> commandLine.add(variable + "=" + pod.rewrite(value)));
+        pod.environment(pod.variables()).forEach((variable, value) -> commandLine.add(variable + "=" + value));
         command.stream().map(pod::rewrite).forEach(commandLine::add);
         return new Job(directory, commandLine);
     }
@@ -321,13 +333,28 @@ final class Kubelet implements AutoCloseable {
                     .redirectOutput(ProcessBuilder.Redirect.appendTo(
                             directory.resolve(name + ".log").toFile()));
             builder.environment().clear();
-            builder.environment().putAll(baseEnvironment);
-            builder.environment().putAll(program.environment());
-            variables.forEach((variable, value) -> builder.environment().put(variable, rewrite(value)));
+            builder.environment().putAll(environment(variables));
             process = builder.start();
             probe = null;
             starts.add(name);
             log(name + " started");
+        }
+
+        private Program image() {
+            var image = Yaml.text(container, "image");
+            return images.getOrDefault(image.substring(image.lastIndexOf(':') + 1), program.withDefaultRelease());
+        }
+
+        private Path bin() {
+            return requireNonNull(Path.of(image().command().getFirst()).getParent());
+        }
+
+        private Map<String, String> environment(Map<String, String> variables) {
+            var environment = new HashMap<>(baseEnvironment);
+            environment.put("PATH", bin() + ":/usr/bin:/bin");
+            environment.putAll(image().environment());
+            variables.forEach((variable, value) -> environment.put(variable, rewrite(value)));
+            return environment;
         }
 
         /// Reads the variables anew, as a kubelet does at each start of a container.
@@ -364,7 +391,7 @@ final class Kubelet implements AutoCloseable {
         }
 
         String rewrite(String text) {
-            var bin = Program.repository().resolve("bin");
+            var bin = bin();
             var result = text.replace("/usr/local/bin/etcd", bin + "/cetera")
                     .replace("/usr/local/bin/", bin + "/")
                     .replace("0.0.0.0", address(name));
