@@ -8,7 +8,7 @@ base_packages=(base-files bash busybox ca-certificates libc-bin libc6 libtinfo6)
 busybox_programs=(cat env ls readlink rm sed stty tar)
 
 build_image() {
-  local layout=$work/oci image=$work/oci:$version reference=localhost/cetera:$version created layer
+  local layout=$work/oci image=$work/oci:$version created layer
   created=$(date --date="@$SOURCE_DATE_EPOCH" +%FT%TZ)
   write_base_layer
   write_cetera_layer
@@ -24,20 +24,24 @@ build_image() {
     --config.env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
     --config.label org.opencontainers.image.title=Cetera --config.label "org.opencontainers.image.version=$version"
   umoci gc --layout "$layout"
-  name_image "$layout" "$reference"
+  name_image "$layout" "$version" "$version$snapshot_suffix"
   normalize "$layout"
   reproducible_tar -C "$layout" --file="$results/$name-image.tar" blobs index.json manifest.json oci-layout
   write_image_sbom
   sed "s/@VERSION@/$version/" "$root/packaging/compose.yaml" >"$results/compose.yaml"
 }
 
-# Records the name $2 in the layout $1: in the index for containerd, and in a manifest.json for `docker load` and Podman.
+# Records the tags $2 and $3 in the layout $1: in the index for containerd, and in a manifest.json for `docker load` and Podman.
 name_image() {
-  local manifest
+  local manifest tags
+  tags=$(jq -nc '$ARGS.positional | unique' --args "$2" "$3")
   manifest=$(jq -r '.manifests[0].digest | sub(":"; "/")' "$1/index.json")
-  jq -c --arg name "$2" 'def file: "blobs/" + (.digest | sub(":"; "/"));
-    [{Config: (.config | file), RepoTags: [$name], Layers: (.layers | map(file))}]' "$1/blobs/$manifest" >"$1/manifest.json"
-  jq -c --arg name "$2" '.manifests[0].annotations["io.containerd.image.name"] = $name' "$1/index.json" >"$work/index.json"
+  jq -c --argjson tags "$tags" 'def file: "blobs/" + (.digest | sub(":"; "/"));
+    [{Config: (.config | file), RepoTags: ["localhost/cetera:" + $tags[]], Layers: (.layers | map(file))}]' \
+    "$1/blobs/$manifest" >"$1/manifest.json"
+  jq -c --argjson tags "$tags" '.manifests = [$tags[] as $tag | .manifests[0]
+    | .annotations += {"org.opencontainers.image.ref.name": $tag, "io.containerd.image.name": "localhost/cetera:\($tag)"}]' \
+    "$1/index.json" >"$work/index.json"
   mv "$work/index.json" "$1/index.json"
 }
 

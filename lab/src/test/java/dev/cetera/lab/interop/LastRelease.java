@@ -10,6 +10,8 @@ import java.util.Map;
 /// A built checkout of the last released commit.
 public record LastRelease(Path checkout) {
     public static final String COMMIT = "1d39273d";
+    /// The version that `bin/package` gives its chart and its image.
+    public static final String VERSION = "0.1.0-SNAPSHOT";
 
     /// Builds the commit from the repository's history, unless the property `cetera.released` names a built checkout.
     public static LastRelease build(Path parent) throws IOException, InterruptedException {

@@ -235,8 +235,10 @@ class ChartInteropTest {
                 "cd /shared; install -D -t /srv/secret tls.key; install tls.pem /srv/secret/tls.crt; install ca.pem /srv/secret/ca.crt");
         var limits = Yaml.get(render("limits", ""), "data").getAsJsonObject().get("limits.yaml");
         sandbox.run("mkdir /srv/limits; echo \"$1\" >/srv/limits/limits.yaml", limits.getAsString());
-        assertThat(Yaml.text(spec, "image"))
-                .isEqualTo(sandbox.run("jq -r '.[0].RepoTags[0]' /srv/layout/manifest.json"));
+        var dockerNames = sandbox.run("jq -r '.[0].RepoTags[]' /srv/layout/manifest.json");
+        assertThat(dockerNames.lines()).contains(Yaml.text(spec, "image"));
+        assertThat(sandbox.run("jq -r '.manifests[].annotations.\"io.containerd.image.name\"' /srv/layout/index.json"))
+                .isEqualTo(dockerNames);
 
         var pods = new ArrayList<Container>();
         var members = new ArrayList<Job>();

@@ -26,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -44,7 +45,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class ChartOperationsInteropTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final String WAIT_FLAGS = " --wait --timeout=" + TIMEOUT.toSeconds() + "s";
-    private static final String LAST_IMAGE = " --set=image.tag=" + LastRelease.COMMIT;
+    private static final Pattern LOGGED_COMMIT = Pattern.compile("(?i)git[ -]sha\\W+([\\w -]+)");
+    /// What the last release logs as its commit, if built outside or inside a Git checkout.
+    private static final List<String> LAST_COMMIT = List.of("Not provided", LastRelease.COMMIT);
     /// A resource of cert-manager, without a schema.
     private static final String CRD_TEMPLATE = """
             {"metadata": {"name": "PLURAL.cert-manager.io"},
@@ -57,7 +60,7 @@ class ChartOperationsInteropTest {
 
     private static ControlPlane controlPlane;
     private static Kubelet kubelet;
-    private static LastRelease last;
+    private static Path lastChart;
 
     /// The name of the release, of its namespace and of its StatefulSet.
     private String release = "";
@@ -69,8 +72,17 @@ class ChartOperationsInteropTest {
     static void startKubernetes() throws Exception {
         controlPlane = new ControlPlane(SCOPE);
         kubelet = SCOPE.closing(new Kubelet(controlPlane, SCOPE.directory()));
-        last = LastRelease.build(SCOPE.directory());
-        kubelet.provideImage(LastRelease.COMMIT, last.member());
+        var last = LastRelease.build(SCOPE.directory());
+        kubelet.provideImage(LastRelease.VERSION, last.member());
+        controlPlane
+                .helm(List.of(
+                        "package",
+                        last.chart().toString(),
+                        "--version=" + LastRelease.VERSION,
+                        "--app-version=" + LastRelease.VERSION,
+                        "--destination=" + SCOPE.directory()))
+                .result();
+        lastChart = SCOPE.directory().resolve("cetera-" + LastRelease.VERSION + ".tgz");
     }
 
     @AfterEach
@@ -90,22 +102,26 @@ class ChartOperationsInteropTest {
         try (var in = requireNonNull(getClass().getResourceAsStream("chart-6b7a59f8.tgz"))) {
             Files.copy(in, firstChart);
         }
-        helm("install RELEASE " + firstChart + LAST_IMAGE + WAIT_FLAGS).result();
-        helm("upgrade RELEASE " + last.chart() + " --reuse-values" + WAIT_FLAGS).result();
+        helm("install RELEASE " + firstChart + " --set=image.tag=" + LastRelease.VERSION + WAIT_FLAGS)
+                .result();
+        helm("upgrade RELEASE " + lastChart + " --reuse-values --set=image.tag=" + WAIT_FLAGS)
+                .result();
         ctl("put key value");
         ctl("user add root:secret");
         ctl("auth enable");
         credentials = " --user=root:secret";
         createSecret("root", Map.of("password", "secret"));
         var ids = memberIds(3);
+        assertThat(runningCommits()).isSubsetOf(LAST_COMMIT);
 
         var upgrade = "upgrade RELEASE CHART --reuse-values" + WAIT_FLAGS + " --set=";
         assertThat(helmError(upgrade + "auth.rootSecretName=root"))
                 .contains("--reuse-values --set allowOpenAccess=true");
         kubelet.resetRecords();
         kubelet.useOptionsOf(Program.asShipped());
-        runUnderWrites(upgrade + "auth.rootSecretName=root,allowOpenAccess=true,image.tag=");
+        runUnderWrites(upgrade + "auth.rootSecretName=root,allowOpenAccess=true");
         kubelet.useOptionsOf(Program.underTest());
+        assertThat(runningCommits()).doesNotContainAnyElementsOf(LAST_COMMIT);
         assertThat(kubelet.starts()).containsExactly(pod(2), pod(1), pod(0));
         assertThat(kubelet.minReady()).isEqualTo(2);
         assertThat(memberIds(3)).isEqualTo(ids);
@@ -134,7 +150,8 @@ class ChartOperationsInteropTest {
         assertThat(ctl("get key --consistency=s")).isEqualTo("key\nvalue");
     }
 
-    /// Runs Helm while a client writes, and checks that every acknowledged key is stored.
+    /// Runs a rolling update while a client writes. Checks that writes succeed after each pod's start, and that every
+    /// acknowledged key is stored.
     private void runUnderWrites(String helmLine) throws Exception {
         var endpoints = IntStream.range(0, 3).mapToObj(ordinal -> kubelet.clientUrl(pod(ordinal)));
         try (var client = Client.builder()
@@ -143,18 +160,21 @@ class ChartOperationsInteropTest {
                 .connect()) {
             var job = helm(helmLine);
             var acknowledged = new ArrayList<Key>();
+            var servedAfterStarts = new HashSet<Integer>();
             for (int i = 0; job.isAlive(); i++) {
                 var key = Key.of("written/" + i);
+                int starts = kubelet.starts().size();
                 try {
                     client.kv().within(Duration.ofSeconds(5)).put(key, Value.of("x"));
                     acknowledged.add(key);
+                    servedAfterStarts.add(starts);
                 } catch (EtcdException _) {
                     // A put that is in flight when its member stops has an unknown outcome.
                 }
                 Thread.sleep(Duration.ofMillis(50));
             }
             job.result();
-            assertThat(acknowledged).isNotEmpty();
+            assertThat(servedAfterStarts).contains(1, 2, 3);
             assertThat(client.kv().get(KeyRange.prefix("written/")).kvs())
                     .extracting(KeyValue::key)
                     .containsAll(acknowledged);
@@ -167,17 +187,18 @@ class ChartOperationsInteropTest {
         createClusterCa();
         var store = startStore();
         var backup = Minio.BUCKET + "/upgraded";
-        helm("install RELEASE " + last.chart() + WAIT_FLAGS + LAST_IMAGE
-                        + ",tls.clusterCa.secretName=ca,s3.secretName=s3,backup.to=" + backup)
+        helm("install RELEASE " + lastChart + WAIT_FLAGS
+                        + " --set=tls.clusterCa.secretName=ca,s3.secretName=s3,backup.to=" + backup)
                 .result();
         ctl("put key old");
         awaitRecorded(store, backup, 2);
         var ids = memberIds(3);
+        assertThat(runningCommits()).isSubsetOf(LAST_COMMIT);
 
         kubelet.resetRecords();
-        helm("upgrade RELEASE CHART --reuse-values --set=image.tag=" + WAIT_FLAGS)
-                .result();
+        helm("upgrade RELEASE CHART --reuse-values" + WAIT_FLAGS).result();
 
+        assertThat(runningCommits()).doesNotContainAnyElementsOf(LAST_COMMIT);
         assertThat(kubelet.starts()).containsSubsequence(pod(2), pod(1), pod(0)).hasSize(4);
         assertThat(kubelet.minReady()).isEqualTo(2);
         assertThat(memberIds(3)).isEqualTo(ids);
@@ -294,9 +315,10 @@ class ChartOperationsInteropTest {
 
     // Helm
 
-    /// @param line arguments separated by spaces, in which RELEASE and CHART stand for the release and the chart
+    /// @param line arguments separated by spaces, in which RELEASE and CHART stand for the release and the packaged
+    /// chart
     private Job helm(String line) throws Exception {
-        var chart = Program.repository().resolve("packaging/helm/cetera").toString();
+        var chart = Packages.file(".tgz").toString();
         return controlPlane.helm(Stream.of((line + " --namespace RELEASE").split(" "))
                 .map(word -> word.equals("CHART") ? chart : word.replace("RELEASE", release))
                 .toList());
@@ -332,6 +354,20 @@ class ChartOperationsInteropTest {
         return IntStream.range(0, count)
                 .mapToObj(ordinal -> Yaml.text(find(members, "name", pod(ordinal)), "ID"))
                 .toList();
+    }
+
+    /// Returns the commit that each of three members logged at its last start.
+    private List<String> runningCommits() throws Exception {
+        var commits = new ArrayList<String>();
+        for (int ordinal = 0; ordinal < 3; ordinal++) {
+            commits.add(LOGGED_COMMIT
+                    .matcher(kubelet.output(pod(ordinal)))
+                    .results()
+                    .toList()
+                    .getLast()
+                    .group(1));
+        }
+        return commits;
     }
 
     private void awaitReady(int ordinal) {

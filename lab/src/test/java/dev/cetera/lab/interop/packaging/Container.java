@@ -11,7 +11,7 @@ final class Container {
     private static final String PREPARE_SCRIPT = """
             mkdir -p /srv/layout && cd /srv
             tar -C layout -xf "$1"
-            umoci unpack --image "layout:$(umoci list --layout layout)" bundle
+            umoci unpack --image "layout:$(umoci list --layout layout | sed -n 1p)" bundle
             chmod 755 bundle
             ip link add name br0 type bridge
             ip address add 10.0.0.254/24 dev br0

@@ -92,7 +92,7 @@ final class Kubelet implements AutoCloseable {
         program = next;
     }
 
-    /// Runs the containers whose image has this tag from the checkout of `member`.
+    /// Runs the containers whose image has this tag from the checkout of `member`, as a node that has that image does.
     synchronized void provideImage(String tag, Program member) {
         images.put(tag, member);
     }
@@ -100,6 +100,11 @@ final class Kubelet implements AutoCloseable {
     /// Returns the URL of a pod's client port without TLS.
     synchronized String clientUrl(String pod) {
         return "http://" + address(pod) + ports.get(":2379");
+    }
+
+    /// Returns the output of all containers that have run under this pod's name.
+    String output(String pod) throws IOException {
+        return Files.readString(directory.resolve(pod + ".log"));
     }
 
     /// Returns the pod's name for each start of a container since [#resetRecords].
