@@ -39,6 +39,7 @@ class RawHttpInteropTest {
             "HEAD /(health|version) .* -> (status: HTTP/1.1 200 OK|allow|content-type|x-content-type-options).*",
             "POST /v3alpha/.*",
             ".* -> body: .*\"code\":3.*, etcd: .*\"code\":3.*proto:.*",
+            "POST /v3/kv/put \\S+  (\\[]|.*\\?.*) -> body: .*\"code\":3.*, etcd: .*\"code\":3.*json:cannotunmarshal.*",
             ".*(/metrics|/debug/vars|/range .*TE: trailers).* -> (content-length: N|transfer-encoding: ), etcd: .*",
             ".* /metrics .* -> content-type: (.*), etcd: \\1; escaping=underscores",
             ".* HTTP/1.0 .* -> connection: close, etcd: ",
