@@ -270,12 +270,15 @@ final class HealthMonitor {
     /// @param isFitToLead false if the member has a fault that this class does not observe
     HealthReport report(Raft raft, boolean isFitToLead, boolean isReady, HealthReport.Candidacy candidacy) {
         boolean isServing = hasHadLeader && state == State.SERVING;
-        boolean hasPromptDisks = wal.promptTicks() >= thresholds.election() && backend.isPrompt();
+        // A handover to an idle member with overdue syncs would lose the election, and leave no leader.
+        boolean hasPromptDisks =
+                wal.promptTicks() >= thresholds.election() && !wal.overdueSyncs.wasLastOverdue() && backend.isPrompt();
         // A new leader renews no lease until it has applied the earlier entries.
         boolean canLead = isServing && hasPromptDisks && applyLagTicks <= 1 && isFitToLead;
         boolean isBlocked = raft.status().role() == Role.LEADER && isCommitBlocked(raft, stalledMembers());
-        long readyPeers =
-                links.reports().values().stream().filter(HealthReport::isReady).count();
+        long readyPeers = links.reports().entrySet().stream()
+                .filter(entry -> entry.getValue().isReady() && !links.wasLastAcknowledgmentLate(entry.getKey()))
+                .count();
         return new HealthReport(
                 isServing,
                 canLead,

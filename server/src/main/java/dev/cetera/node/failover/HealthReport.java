@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// @param isCommitBlocked whether it is a leader that can commit nothing
 /// @param isReady whether it assesses itself as ready
 /// @param isUnreliable whether one of its disks is too slow or stays full
-/// @param hasOneUnreadyAtMost whether it is ready, and all its peers but one report that they are
+/// @param hasOneUnreadyAtMost whether it is ready, and all its peers but one report that they are and have
+///     acknowledged its latest entries in time
 /// @param heard the peers from which it receives messages
 /// @param connected those of them that also receive its own
 /// @param stalled the members that it has itself observed to make no entries durable

@@ -56,7 +56,13 @@ final class OverdueSyncs {
         return count >= 2 && totalTicks >= thresholds.hung();
     }
 
-    /// Returns whether the disk is also never idle, and its last sync took more than `syncLimitTicks`.
+    /// Returns whether the latest sync was overdue, however long ago. It is all that is known of an idle disk.
+    boolean wasLastOverdue() {
+        return Math.max(syncTicks, lastSyncTicks) > limitTicks;
+    }
+
+    /// Returns whether that [lasts][#isLasting], the disk is never idle, and its last sync took more than
+    /// `syncLimitTicks`.
     boolean isSaturated(int syncLimitTicks) {
         return isLasting() && busyTicks >= thresholds.hung() && lastSyncTicks > syncLimitTicks;
     }

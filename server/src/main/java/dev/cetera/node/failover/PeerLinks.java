@@ -203,6 +203,12 @@ final class PeerLinks {
         return link != null && link.acknowledgments.isLasting();
     }
 
+    /// Returns whether `peer` needed over an election timeout to acknowledge this leader's latest entries.
+    boolean wasLastAcknowledgmentLate(long peer) {
+        var link = links.get(peer);
+        return link != null && link.acknowledgments.wasLastOverdue();
+    }
+
     /// Returns whether the peer's process seems to have ended. A connection that fails after a silence shows
     /// nothing.
     boolean hasExited(long peer) {
