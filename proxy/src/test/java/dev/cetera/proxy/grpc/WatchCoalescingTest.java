@@ -295,11 +295,11 @@ class WatchCoalescingTest {
             subscribe(stalled, key("stalled"));
             subscribe(readingStream, key("stalled"));
             readingStream.requestUnbounded();
-            var writtenRevisions = new ArrayList<Long>();
+            // One event at a time: of a burst, the reader could get all before the stalled stream fills the budget.
             for (int i = 0; i < 10; i++) {
-                writtenRevisions.add(put(member.channel(), "stalled", LARGE_VALUE));
+                long revision = put(member.channel(), "stalled", LARGE_VALUE);
+                assertThat(readRevisions(readingStream, 1)).containsExactly(revision);
             }
-            assertThat(readRevisions(readingStream, writtenRevisions.size())).isEqualTo(writtenRevisions);
             assertThat(stalled.awaitEnd().getCode()).isIn(Status.Code.UNAVAILABLE, Status.Code.INTERNAL);
         }
     }
