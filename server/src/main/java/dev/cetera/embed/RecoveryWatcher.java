@@ -106,7 +106,7 @@ final class RecoveryWatcher implements AutoCloseable {
         var afterPause = CompletableFuture.delayedExecutor(
                 RecoveryPlanner.PAUSE_ELECTIONS * config.electionNanos(), TimeUnit.NANOSECONDS);
         var planner = new RecoveryPlanner(node::report, node::members, peers, afterPause);
-        conclude(request, planner.plan(request.revisionBump()).join());
+        conclude(request, planner.plan(request.revisionBump()).join().forRequest(request));
     }
 
     /// Waits for the member list to be current. An entry may wait for a lost member, so a lack of progress ends this

@@ -4,6 +4,7 @@ import dev.cetera.cluster.MemberId;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Assessment.Probes;
 import dev.cetera.node.Assessment.Verdict;
+import dev.cetera.recovery.LogStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -27,7 +28,7 @@ public final class MemberHealth {
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile Assessment current = Assessment.HEALTHY;
     private volatile List<Long> splitPeers = List.of();
-    private volatile boolean abstains;
+    private volatile LogStatus logStatus = LogStatus.COMPLETE;
     private volatile @Nullable String abstentionWait;
     private boolean isClosed;
 
@@ -44,24 +45,25 @@ public final class MemberHealth {
         current = assessment;
     }
 
-    /// Records the former members that have called since a recovery removed them.
+    /// Records the members of a second cluster with this ID that have called.
     public void setSplitPeers(List<Long> peers) {
         splitPeers = peers;
     }
 
-    /// Records whether the member gives no vote because it has lost its data.
+    /// Records whether the member's log is complete.
     ///
-    /// @param wait what it waits for, as the end of the sentence "The member is ..."; null unless it is stuck
-    public void setAbstention(boolean isAbstaining, @Nullable String wait) {
-        abstains = isAbstaining;
+    /// @param wait what a member that abstains waits for, as the end of the sentence "The member is ..."; null
+    ///     unless it is stuck
+    public void setLogStatus(LogStatus status, @Nullable String wait) {
+        logStatus = status;
         abstentionWait = wait;
     }
 
-    public boolean abstains() {
-        return abstains;
+    public LogStatus logStatus() {
+        return logStatus;
     }
 
-    /// See [#setAbstention].
+    /// See [#setLogStatus].
     public @Nullable String abstentionWait() {
         return abstentionWait;
     }

@@ -20,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /// The cluster's members and its version, stored in the v2 store.
@@ -279,9 +280,8 @@ public final class Members {
         if (request.getPath().equals(MemberTree.VERSION_PATH)) {
             return setVersion(request.getVal());
         }
-        var memberIdText = MemberTree.attributesMemberId(request.getPath());
-        var id = memberIdText == null ? null : MemberId.parse(memberIdText);
-        return id == null || id.isEmpty()
+        var id = publisherOf(request);
+        return id.isEmpty()
                 ? null
                 : publish(
                         id.getAsLong(),
@@ -312,6 +312,22 @@ public final class Members {
             store.recover(toV2Store(current));
         }
         return new MembershipChange.VersionSet(previousVersion, version, List.of(MemberRows.putVersion(version)));
+    }
+
+    /// Returns the ID of the member whose attributes an entry sets, if it does.
+    public static OptionalLong publisherOf(EntryPayload payload) {
+        return switch (payload) {
+            case EntryPayload.V3(var request)
+            when request.hasClusterMemberAttrSet() ->
+                OptionalLong.of(request.getClusterMemberAttrSet().getMemberID());
+            case EntryPayload.V2(var request) when isPlainPut(request) -> publisherOf(request);
+            default -> OptionalLong.empty();
+        };
+    }
+
+    private static OptionalLong publisherOf(Request request) {
+        var memberIdText = MemberTree.attributesMemberId(request.getPath());
+        return memberIdText == null ? OptionalLong.empty() : MemberId.parse(memberIdText);
     }
 
     /// Returns whether a v3 request must be passed to [#apply(InternalRaftRequest)].

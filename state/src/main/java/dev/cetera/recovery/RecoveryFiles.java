@@ -59,7 +59,12 @@ public record RecoveryFiles(Path memberDir) {
     ///
     /// @param time when it was made, which also identifies it
     /// @param execute false to get only the plan
-    public record Request(Instant time, boolean execute, long revisionBump) {}
+    /// @param isDefaultBump whether the operator has left the bump to the plan
+    public record Request(Instant time, boolean execute, long revisionBump, boolean isDefaultBump) {
+        public Request(Instant time, boolean execute, long revisionBump) {
+            this(time, execute, revisionBump, false);
+        }
+    }
 
     /// The texts of a [RecoveryPlan].
     ///
@@ -87,7 +92,17 @@ public record RecoveryFiles(Path memberDir) {
     }
 
     public void writeRequest(Request request) throws IOException {
-        write(REQUEST, Map.of("time", request.time, "execute", request.execute, "revisionBump", request.revisionBump));
+        write(
+                REQUEST,
+                Map.of(
+                        "time",
+                        request.time,
+                        "execute",
+                        request.execute,
+                        "revisionBump",
+                        request.revisionBump,
+                        "isDefaultBump",
+                        request.isDefaultBump));
     }
 
     /// Returns the request, or null if there is none.
@@ -109,7 +124,8 @@ public record RecoveryFiles(Path memberDir) {
             return new Request(
                     time,
                     Boolean.parseBoolean(values.getProperty("execute")),
-                    Long.parseLong(values.getProperty("revisionBump", "")));
+                    Long.parseLong(values.getProperty("revisionBump", "")),
+                    Boolean.parseBoolean(values.getProperty("isDefaultBump")));
         } catch (DateTimeException | NumberFormatException e) {
             throw new IOException("it is malformed", e);
         }

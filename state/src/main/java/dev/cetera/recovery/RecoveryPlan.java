@@ -10,6 +10,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.LongPredicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether a survivor may continue without the other members, and explains the consequences. Immutable.
@@ -22,6 +25,32 @@ public record RecoveryPlan(MemberReport self, List<Member> members, Map<Long, Pe
     public RecoveryPlan {
         members = List.copyOf(members);
         peers = Map.copyOf(peers);
+    }
+
+    /// Returns whether a survivor with a complete log has every write: it is one of two voters, and the other has
+    /// never served a client, as after a mistyped `member add`.
+    public static boolean keepsEveryWrite(long survivorId, Set<Long> voters, LongPredicate hasRun) {
+        return voters.size() == 2
+                && voters.contains(survivorId)
+                && voters.stream().noneMatch(id -> id != survivorId && hasRun.test(id));
+    }
+
+    /// Like the other `keepsEveryWrite`, for a member list.
+    public static boolean keepsEveryWrite(long survivorId, List<Member> members) {
+        var voters = members.stream()
+                .filter(member -> !member.learner())
+                .collect(Collectors.toMap(Member::id, Member::hasRun));
+        return keepsEveryWrite(survivorId, voters.keySet(), id -> voters.getOrDefault(id, true));
+    }
+
+    private boolean keepsEveryWrite() {
+        return self.getCompleteLog() && keepsEveryWrite(self.getID(), members);
+    }
+
+    /// Returns the plan for a request. Unless that names a bump, the revision stays if no write can be lost.
+    public RecoveryPlan forRequest(RecoveryFiles.Request request) {
+        return new RecoveryPlan(
+                self, members, peers, request.isDefaultBump() && keepsEveryWrite() ? 0 : request.revisionBump());
     }
 
     /// Returns why the recovery must not take place, or an empty string.
@@ -45,8 +74,11 @@ public record RecoveryPlan(MemberReport self, List<Member> members, Map<Long, Pe
         if (members.stream().noneMatch(this::isSelf)) {
             return "this member was removed, or has never caught up with its cluster; use another survivor";
         }
-        if (self.getAbstains() && self.getLastTerm() <= 1) {
-            return "this member has lost its data; use another survivor or a backup";
+        if (self.getMayBeEmptied()) {
+            return self.getAbstains()
+                    ? "this member has lost its data; use another survivor or a backup"
+                    : "this member has no data, because it was emptied or has never had a leader; use another survivor"
+                            + " or a backup. To begin an empty cluster instead, start it with --force-new-cluster";
         }
         long voters = members.stream().filter(member -> !member.learner()).count();
         // One of two voters votes for the other even while it abstains.
@@ -124,15 +156,7 @@ public record RecoveryPlan(MemberReport self, List<Member> members, Map<Long, Pe
             members.stream()
                     .filter(member -> !isSelf(member))
                     .forEach(member -> lines.add(name(member) + " is removed."));
-            lines.add("Writes after index " + lastIndex(best) + " are lost, even if they were acknowledged.");
-            if (lastIndex(best) > commitIndex(best)) {
-                lines.add("Those after index " + commitIndex(best)
-                        + " are kept, although their clients may have had a timeout.");
-            }
-            lines.add(
-                    revisionBump > 0
-                            ? "The revision rises by " + revisionBump + " and is marked as compacted."
-                            : "Their revisions are used again. If clients watch keys or use revisions for fencing, omit --bump-revision=0.");
+            lines.addAll(effectsOnWrites());
             lines.add(
                     "Members that do not respond must stay off while they have their data, or they may form a second cluster.");
             lines.add(
@@ -146,6 +170,28 @@ public record RecoveryPlan(MemberReport self, List<Member> members, Map<Long, Pe
             }
         }
         return String.join("\n", lines);
+    }
+
+    private List<String> effectsOnWrites() {
+        var best = mostAdvanced();
+        var lines = new ArrayList<String>();
+        lines.add(
+                keepsEveryWrite()
+                        ? "Every acknowledged write is kept, because the other voter has never run."
+                        : "Writes after index " + lastIndex(best) + " are lost, even if they were acknowledged.");
+        if (lastIndex(best) > commitIndex(best)) {
+            lines.add((keepsEveryWrite() ? "Writes" : "Those") + " after index " + commitIndex(best)
+                    + " are kept, although their clients may have had a timeout.");
+        }
+        if (revisionBump > 0) {
+            lines.add("The revision rises by " + revisionBump + " and is marked as compacted.");
+        } else if (keepsEveryWrite()) {
+            lines.add("The revision and the history stay as they are.");
+        } else {
+            lines.add(
+                    "Their revisions are used again. If clients watch keys or use revisions for fencing, omit --bump-revision=0.");
+        }
+        return lines;
     }
 
     private String state(Member member) {

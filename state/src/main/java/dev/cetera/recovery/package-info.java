@@ -1,4 +1,5 @@
-/// What `ceteractl cluster recover` and a member share: the plan, and the files through which they communicate.
+/// What `ceteractl cluster recover` and a member share: the plan, the files through which they communicate, and
+/// the [LogStatus], which says whether a member's log is complete.
 @NullMarked
 package dev.cetera.recovery;
 

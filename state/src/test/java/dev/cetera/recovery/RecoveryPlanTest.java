@@ -123,7 +123,7 @@ class RecoveryPlanTest {
 
     @Test
     void emptiedMemberCompletesNoQuorumButThatOfTwoVoters() {
-        var emptied = withLog(2, 1, 3).setCommitIndex(3).setAbstains(true);
+        var emptied = withLog(2, 1, 3).setCommitIndex(3).setAbstains(true).setMayBeEmptied(true);
         var plan = plan(3, withLog(1, 2, 100), 2, PeerState.of(emptied.build()));
         assertThat(plan.refusal()).isEmpty();
         assertThat(plan.describe()).contains("has lost its data and does not vote");

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The data that the doctor needs from a stopped member's backend, as of its consistent index. Immutable.
 ///
+/// @param isForeign whether a program other than a Cetera member has written it last
 /// @param compactRevision the compaction revision; -1 if there was never a compaction
 /// @param membership the contents of the member buckets
 /// @param authRevision 0 if none is stored
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 record BackendContents(
         Path file,
         Integrity integrity,
+        boolean isForeign,
         long sizeBytes,
         long consistentIndex,
         long revision,
@@ -67,6 +69,7 @@ record BackendContents(
             return new BackendContents(
                     path,
                     integrity,
+                    file.annotation() == null,
                     file.size(),
                     file.consistentIndex(),
                     Math.max(lastRevision(file), compactRevision),

@@ -8,6 +8,7 @@ import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.LockKind;
 import dev.cetera.disk.OpenMode;
+import dev.cetera.recovery.LogStatus;
 import dev.cetera.recovery.RecoveryFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -95,9 +96,8 @@ public record DataDirectory(Path path, Path wal) {
                 || !autopilotState().isEmpty();
     }
 
-    /// Returns whether its member has lost its data, and has yet to catch up.
-    boolean hasLostLog() {
-        return Files.exists(path.resolve("member").resolve(RecoveryFiles.LOST_LOG));
+    LogStatus.State logMarker() {
+        return LogStatus.State.read(Disk.real(), path.resolve("member"));
     }
 
     /// Returns whether its member has found that it differs from the majority.

@@ -39,6 +39,7 @@ final class DirectoryChecks {
                     .forEach(peer -> findings.describeMember(peer.id(), peer.name(), peer.peerUrls()));
             new MembershipChecks(member, findings).run();
             checkVerdict(member, findings);
+            checkLog(member, findings);
             TargetChecks.checkFiles(member, findings);
             var backend = member.backend();
             backend.integrity().report(member, findings);
@@ -83,6 +84,19 @@ final class DirectoryChecks {
                     member.name(),
                     "has found that its data differs from the majority's, as member/diverged records; etcd would serve that data",
                     "# If its backend was replaced since, start it with Cetera, which compares again. Otherwise:\n"
+                            + Remedies.replace(member.id(), Remedies.ADD_TEMPLATE));
+        }
+    }
+
+    private static void checkLog(StoppedMember member, Findings findings) {
+        if (member.logStatus().abstains()) {
+            findings.add(
+                    Severity.UNSAFE,
+                    Check.MEMBER_EMPTIED,
+                    member.name(),
+                    "has lost its data and has yet to catch up, as member/lost-log records; etcd would vote with this"
+                            + " log, which can lose acknowledged writes. Let it catch up with Cetera, or replace it",
+                    "# Start it with Cetera beside a quorum, and wait until it serves. Otherwise:\n"
                             + Remedies.replace(member.id(), Remedies.ADD_TEMPLATE));
         }
     }

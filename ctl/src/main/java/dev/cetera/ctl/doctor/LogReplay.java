@@ -17,6 +17,7 @@ import dev.cetera.raft.EntryType;
 import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.RaftCodec;
+import dev.cetera.recovery.LogStatus;
 import dev.cetera.v2.V2FormatException;
 import dev.cetera.v2.V2Store;
 import dev.cetera.version.Feature;
@@ -109,12 +110,21 @@ final class LogReplay {
                 v2Entries,
                 customV2Entries,
                 newerEntries);
+        var logStatus = LogStatus.of(new LogStatus.Directory(
+                directory.logMarker(),
+                Math.max(summary.lastTerm(), snapshotMeta.term()),
+                summary.lastIndex(),
+                snapshotMeta.term(),
+                snapshotMeta.index(),
+                backend.consistentIndex(),
+                backend.isForeign()));
         return new StoppedMember(
                 directory,
                 id,
                 wal.metadata().clusterId(),
                 backend,
                 summary,
+                logStatus,
                 List.copyOf(configurations),
                 List.copyOf(alarms),
                 downgrade,

@@ -3,6 +3,7 @@ package dev.cetera.ctl.doctor;
 import static dev.cetera.ctl.doctor.Remedies.quote;
 
 import dev.cetera.cluster.Member;
+import dev.cetera.recovery.RecoveryPlan;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -34,6 +35,7 @@ final class Recovery {
                         Check.DIRECTORY_DAMAGED))
                 .toList();
         var best = usable.stream()
+                .filter(member -> !member.logStatus().mayBeEmptied())
                 .max(BY_PROGRESS.thenComparing(member -> !isLearner(member)))
                 .orElse(null);
         if (best == null || best.configuration().v2Store().members().size() < 2) {
@@ -41,7 +43,7 @@ final class Recovery {
         }
         var voters = best.configuration().confState().voters();
         long presentVoters = usable.stream()
-                .filter(member -> voters.size() == 2 || !member.directory().hasLostLog())
+                .filter(member -> voters.size() == 2 || !member.logStatus().abstains())
                 .map(StoppedMember::id)
                 .distinct()
                 .filter(voters::contains)
@@ -65,7 +67,11 @@ final class Recovery {
         } else {
             steps.add("# Continue only if a majority of the " + voters.size() + " voters is lost for good.");
         }
-        steps.add("# Writes after index " + best.log().recoverableIndex() + " are lost, even acknowledged ones.");
+        if (!best.logStatus().isComplete()
+                || !RecoveryPlan.keepsEveryWrite(
+                        best.id(), best.configuration().v2Store().members())) {
+            steps.add("# Writes after index " + best.log().recoverableIndex() + " are lost, even acknowledged ones.");
+        }
         if (findings.isUnsafe(Findings.CLUSTER, Check.HASH_MISMATCH, Check.REVISION_MISMATCH)) {
             steps.add("# The directories differ in their keys, and it is not known which one is correct.");
         }

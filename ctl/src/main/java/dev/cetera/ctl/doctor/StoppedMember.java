@@ -7,6 +7,7 @@ import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
 import dev.cetera.raft.ConfState;
 import dev.cetera.raftpb.MalformedException;
+import dev.cetera.recovery.LogStatus;
 import dev.cetera.snap.Snapshots;
 import dev.cetera.v2.V2FormatException;
 import dev.cetera.version.Version;
@@ -27,6 +28,7 @@ record StoppedMember(
         long clusterId,
         BackendContents backend,
         Log log,
+        LogStatus logStatus,
         List<Configuration> configurations,
         List<AlarmMember> alarms,
         @Nullable Version downgrade,

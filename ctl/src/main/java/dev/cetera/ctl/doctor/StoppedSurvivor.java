@@ -69,9 +69,8 @@ public final class StoppedSurvivor {
                 .setCommitIndex(survivor.log().commitIndex())
                 .setLastTerm(survivor.log().recoverableTerm())
                 .setLastIndex(survivor.log().recoverableIndex())
-                .setAbstains(directory.hasLostLog())
                 .setDiverged(directory.hasDiverged());
-        return new RecoveryPlan(self.build(), members, peers, revisionBump);
+        return new RecoveryPlan(survivor.logStatus().addTo(self).build(), members, peers, revisionBump);
     }
 
     /// Returns whether the member was last started with other peer URLs than its listed ones, or none of those

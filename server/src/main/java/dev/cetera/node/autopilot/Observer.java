@@ -85,7 +85,7 @@ public final class Observer {
         var memory = state.machine().memory();
         var health = state.health().current();
         var clusterHistory = history.get();
-        var report = MemberReport.newBuilder();
+        var report = state.health().logStatus().addTo(MemberReport.newBuilder());
         var clusterCa = peerClient.clusterCa();
         if (clusterCa.isPresent()) {
             report.setClusterCa(clusterCa.get());
@@ -108,7 +108,6 @@ public final class Observer {
                 .setLeader(state.status().leader())
                 .setAppliedIndex(state.appliedIndex())
                 .setCommitIndex(commitIndex)
-                .setAbstains(state.health().abstains())
                 .setClientCertificates(peerClient.clientCertificates())
                 .setDiverged(state.divergence() != null)
                 .setBackendBytes(state.machine().backend().size())

@@ -31,6 +31,7 @@ import dev.cetera.raft.RecoveredState;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.raftpb.RaftCodec;
+import dev.cetera.recovery.LogStatus;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Revision;
 import dev.cetera.snap.Snapshots;
@@ -73,6 +74,7 @@ public final class Bootstrap {
             Disk disk,
             Snapshots snapshots,
             LogMarker logMarker,
+            LogStatus logStatus,
             List<Member> remotes,
             boolean forced)
             implements Closeable {
@@ -130,6 +132,10 @@ public final class Bootstrap {
             var result = Wal.exists(disk, config.effectiveWalDir())
                     ? bootstrap.restart(v2Deprecation)
                     : bootstrap.createMember();
+            if (!result.logStatus().isComplete() || result.logStatus().contents() == LogStatus.Contents.RESTORE) {
+                // Without an annotation, the next start would take the backend for one of etcd or of a new restore.
+                result.machine().backend().commit();
+            }
             ForceNewClusterGuard.recordStart(disk, config);
             if (bootstrap.recovery != null) {
                 AcceptedRecovery.finish(disk, config.memberDir());
@@ -244,6 +250,7 @@ public final class Bootstrap {
                 disk,
                 snapshots,
                 logMarker,
+                new LogStatus(logMarker.state(), LogStatus.Contents.NOTHING),
                 initialState.remotes(),
                 false);
     }
@@ -319,6 +326,7 @@ public final class Bootstrap {
         if (isBootstrapIncomplete(recovered)) {
             recovered = writeFirstEntries(wal, initialStateOf(replay.metadata()));
         }
+        var logStatus = examineLog(recovered, backend, hadBackend);
         var openedMachine = openStateMachine(backend, v2Store, members);
         boolean hasV2Content = v2Store.hasUserKeys();
         recovered = loadBackendMembership(recovered, openedMachine.machine());
@@ -340,7 +348,7 @@ public final class Bootstrap {
                     environment.peers());
         }
         boolean forced = recovery != null
-                || forceNewClusterGuard.shouldForce(replay.metadata(), recovered, openedMachine.machine());
+                || forceNewClusterGuard.shouldForce(replay.metadata(), logStatus, recovered, openedMachine.machine());
         boolean isBumped = recovery != null
                 && recovery.targetRevision() != 0
                 && backend.consistentIndex() == recovered.lastIndex() + 1;
@@ -354,8 +362,9 @@ public final class Bootstrap {
                     ForceNewCluster.membersAtEndOfLog(recovered, openedMachine.machine()).stream()
                             .filter(member -> member.id() != memberId)
                             .toList());
-            recovered = forceNewCluster(wal, memberId, clusterId, recovered, openedMachine.machine());
-            logMarker.store(LogMarker.State.COMPLETE);
+            recovered = forceNewCluster(wal, replay.metadata(), logStatus, recovered, openedMachine.machine());
+            logStatus = logStatus.after(LogStatus.Evidence.CAUGHT_UP);
+            logMarker.store(logStatus.state());
             if (recovery != null && recovery.needsBump(openedMachine.machine())) {
                 var _ = new RecoveredEntries(recovered, wal.reader())
                         .applyTo(openedMachine.machine(), environment.time());
@@ -368,10 +377,6 @@ public final class Bootstrap {
             LearnerLimit.check(
                     config, members.current().members(), members.current().version());
             recovered = RecoveredCommit.raise(wal, recovered, openedMachine.machine());
-            if (logMarker.state() != LogMarker.State.COMPLETE
-                    && hasLedAlone(memberId, recovered, openedMachine.machine())) {
-                logMarker.store(LogMarker.State.COMPLETE);
-            }
             LOG.info("restarting member " + MemberId.text(memberId) + " in cluster " + MemberId.text(clusterId)
                     + " at commit index " + recovered.hardState().commit());
         }
@@ -389,18 +394,27 @@ public final class Bootstrap {
                 disk,
                 snapshots,
                 logMarker,
+                logStatus,
                 remotes,
                 forced);
     }
 
-    /// Returns whether this is the only member, and the leader of its last term. Its [LogMarker] is then left from
-    /// before a run of etcd, and no other leader could end it. A log that only replays such a past has no such
-    /// vote.
-    private static boolean hasLedAlone(long memberId, RecoveredState recovered, StateMachine machine)
-            throws IOException {
-        return recovered.hardState().vote() == memberId
-                && recovered.hardState().term() == recovered.lastTerm()
-                && ForceNewCluster.isOnlyMemberInLog(memberId, recovered, machine);
+    /// Stores what the files show of the log, before a commit erases the sign of another program.
+    private LogStatus examineLog(RecoveredState recovered, Backend backend, boolean hadBackend) throws IOException {
+        boolean isForeign;
+        try (var file = backend.snapshot()) {
+            isForeign = hadBackend && file.annotation() == null;
+        }
+        var status = LogStatus.of(new LogStatus.Directory(
+                logMarker.state(),
+                recovered.lastTerm(),
+                recovered.lastIndex(),
+                recovered.snapshot().term(),
+                recovered.snapshot().index(),
+                backend.consistentIndex(),
+                isForeign));
+        logMarker.store(status.state());
+        return status;
     }
 
     private List<Member> loadRemotes() throws IOException {
@@ -482,7 +496,7 @@ public final class Bootstrap {
     /// Rebuilds the initial state for which the WAL was created. A joining member needs only the IDs in the WAL's
     /// metadata.
     private InitialState initialStateOf(Wal.Metadata metadata) throws StartException {
-        if (config.clustering().beginning() == Clustering.Beginning.JOIN) {
+        if (config.clustering().beginning() == Clustering.Beginning.JOIN || logMarker.state() == LogStatus.State.LOST) {
             return new InitialState(metadata.nodeId(), metadata.clusterId(), List.of(), List.of(), Releases.OLDEST);
         }
         var initialState = new NewCluster(config, environment).deriveInitialState();
@@ -534,12 +548,15 @@ public final class Bootstrap {
     }
 
     private RecoveredState forceNewCluster(
-            Wal wal, long memberId, long clusterId, RecoveredState previous, StateMachine machine) throws IOException {
+            Wal wal, Wal.Metadata ids, LogStatus logStatus, RecoveredState previous, StateMachine machine)
+            throws IOException {
+        long memberId = ids.nodeId();
         var forced = ForceNewCluster.force(
                 memberId, previous, machine.backend().consistentIndex(), machine.members(), machine.membershipIndex());
         if (recovery == null
-                && forced.removesVoter()
-                && FeatureGate.RECOVERY_REVISION_BUMP.isEnabled(config.settings())) {
+                && FeatureGate.RECOVERY_REVISION_BUMP.isEnabled(config.settings())
+                && !ForceNewCluster.keepsEveryWrite(
+                        memberId, forced.voters(), logStatus, previous, machine, wal.reader())) {
             // Stored first: once the WAL has the removals, the next start would find no other voter.
             recovery =
                     new AcceptedRecovery(AcceptedRecovery.knownCommitIndex(previous, machine), Revision.DEFAULT_BUMP);
@@ -548,7 +565,7 @@ public final class Bootstrap {
         var recovered = forced.recovered();
         wal.append(recovered.hardState(), forced.appended());
         wal.sync();
-        ForceNewCluster.logRestart(memberId, clusterId, previous, forced);
+        ForceNewCluster.logRestart(memberId, ids.clusterId(), previous, forced);
         return recovered;
     }
 

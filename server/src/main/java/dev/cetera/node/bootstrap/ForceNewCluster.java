@@ -5,6 +5,7 @@ import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Members;
 import dev.cetera.cluster.MembershipChange;
+import dev.cetera.entry.EntryPayload;
 import dev.cetera.logs.Log;
 import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Entry;
@@ -13,15 +14,20 @@ import dev.cetera.raft.HardState;
 import dev.cetera.raft.RecoveredState;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.RaftCodec;
+import dev.cetera.recovery.LogStatus;
+import dev.cetera.recovery.RecoveryPlan;
 import dev.cetera.schema.Bucket;
 import dev.cetera.v2.V2FormatException;
+import dev.cetera.wal.EntryReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Turns a member that has lost its quorum into a single-member cluster. It treats its log as committed, and appends
@@ -40,8 +46,8 @@ final class ForceNewCluster {
     /// The state from which the member continues.
     ///
     /// @param appended the entries to append to the WAL; not yet persisted
-    /// @param removesVoter whether they remove another voter, which may have had later writes
-    record Result(RecoveredState recovered, List<Entry> appended, boolean removesVoter) {}
+    /// @param voters the voters before those entries
+    record Result(RecoveredState recovered, List<Entry> appended, Set<Long> voters) {}
 
     /// Computes the state of the single-member cluster.
     ///
@@ -89,7 +95,7 @@ final class ForceNewCluster {
                         state, recoveredState.snapshot(), recoveredState.evicted(), entries, recoveredState.applied()),
                 appended,
                 Stream.concat(conf.voters().stream(), conf.votersOutgoing().stream())
-                        .anyMatch(id -> id != memberId));
+                        .collect(Collectors.toSet()));
     }
 
     /// Returns whether this is the only member according to both its log and its backend. The backend may list
@@ -123,6 +129,34 @@ final class ForceNewCluster {
             conf = entry.index() <= machine.membershipIndex() ? conf : confStateAfter(conf, entry, members);
         }
         return members.current().members();
+    }
+
+    /// Returns whether a recovery removes no voter that may have had later writes. A voter has run also if the
+    /// entry that publishes its client URLs is uncommitted.
+    ///
+    /// @param voters those that the recovery finds
+    static boolean keepsEveryWrite(
+            long memberId,
+            Set<Long> voters,
+            LogStatus log,
+            RecoveredState recovered,
+            StateMachine machine,
+            EntryReader reader)
+            throws IOException {
+        if (voters.size() != 2 || !log.isComplete()) {
+            return Set.of(memberId).containsAll(voters);
+        }
+        var published = new HashSet<Long>();
+        machine.members().current().members().stream()
+                .filter(Member::hasRun)
+                .forEach(member -> published.add(member.id()));
+        var entries = new RecoveredEntries(recovered, reader);
+        for (var entry = entries.next(); entry != null; entry = entries.next()) {
+            if (entry.type() == EntryType.NORMAL) {
+                Members.publisherOf(EntryPayload.decode(entry.data())).ifPresent(published::add);
+            }
+        }
+        return RecoveryPlan.keepsEveryWrite(memberId, voters, published::contains);
     }
 
     /// Returns a hard state whose term is at least that of the last entry. A power loss may persist a term's

@@ -12,6 +12,7 @@ import dev.cetera.node.StartException;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.raft.RecoveredState;
+import dev.cetera.recovery.LogStatus;
 import dev.cetera.wal.Wal;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -47,22 +48,32 @@ final class ForceNewClusterGuard {
         return config.memberDir().resolve("forced-new-cluster");
     }
 
-    private static boolean hasFlag(MemberConfig config) {
+    static boolean hasFlag(MemberConfig config) {
         return config.clustering().restart() == Clustering.Restart.ALONE;
     }
 
     /// Returns whether this restart should remove the other members.
-    boolean shouldForce(Wal.Metadata metadata, RecoveredState recovered, StateMachine machine) throws IOException {
+    ///
+    /// @throws StartException if that would do harm
+    boolean shouldForce(Wal.Metadata metadata, LogStatus log, RecoveredState recovered, StateMachine machine)
+            throws IOException {
         if (!hasFlag(config)) {
             return false;
         }
         if (!disk.exists(marker)) {
+            if (log.isEmptied()) {
+                throw new StartException("--force-new-cluster would create an empty cluster, because member "
+                        + MemberId.text(metadata.nodeId()) + " has lost its data; use another member or a backup. To"
+                        + " begin an empty cluster nevertheless, delete "
+                        + log.state().marker(config.memberDir()));
+            }
             requireNotRemoved(metadata, ForceNewCluster.membersAtEndOfLog(recovered, machine));
             return true;
         }
         // A member has nothing to recover before its log has reached its own addition, or its first election.
         var members = ForceNewCluster.membersAtEndOfLog(recovered, machine);
-        boolean isNew = members.stream().noneMatch(member -> member.id() == metadata.nodeId())
+        boolean isNew = log.isEmptied()
+                || members.stream().noneMatch(member -> member.id() == metadata.nodeId())
                 || (recovered.hardState().term() <= 1
                         && recovered.snapshot().index() == 0
                         && machine.backend().consistentIndex() == 0);

@@ -2,6 +2,7 @@ package dev.cetera.node.bootstrap;
 
 import dev.cetera.cluster.Member;
 import dev.cetera.raft.ConfChange;
+import dev.cetera.recovery.LogStatus;
 import dev.cetera.version.Version;
 import java.util.List;
 
@@ -18,10 +19,10 @@ record InitialState(
     }
 
     /// Returns what is known of the ID's past. The only initial member has no peer that could know more.
-    LogMarker.State logState() {
+    LogStatus.State logState() {
         if (remotes.stream().anyMatch(member -> member.id() == memberId && member.hasRun())) {
-            return LogMarker.State.LOST;
+            return LogStatus.State.LOST;
         }
-        return bootstrapChanges.size() == 1 ? LogMarker.State.COMPLETE : LogMarker.State.NEW;
+        return bootstrapChanges.size() == 1 ? LogStatus.State.COMPLETE : LogStatus.State.NEW;
     }
 }

@@ -5,6 +5,7 @@ import dev.cetera.cluster.Member;
 import dev.cetera.disk.Disk;
 import dev.cetera.node.StartException;
 import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.recovery.LogStatus;
 import dev.cetera.version.Version;
 import dev.cetera.wal.Wal;
 import dev.cetera.wal.WalOptions;
@@ -48,7 +49,7 @@ public final class NewDirectory {
     private void create(InitialState state) throws IOException {
         ForceNewClusterGuard.recordStart(disk, config);
         new StartRelease(disk, config).record(state.release());
-        new LogMarker(disk, config.memberDir()).store(LogMarker.State.COMPLETE); // autopilot uses no ID twice
+        new LogMarker(disk, config.memberDir()).store(LogStatus.State.COMPLETE); // autopilot uses no ID twice
         var metadata = new Wal.Metadata(state.memberId(), state.clusterId());
         try (var wal = Wal.create(disk, config.effectiveWalDir(), metadata, walOptions)) {
             var _ = Bootstrap.writeFirstEntries(wal, state);

@@ -241,8 +241,7 @@ final class Components {
         var raftEffects = new RaftEffects(
                 loops, transport, time, proposer, timeoutClassifier, transfers, pendingSnapshots, metrics);
         var voteGuard = new VoteGuard(
-                memberId,
-                result.logMarker(),
+                result,
                 marked -> loops.wal(new WalWriter.Task.Mark(marked)),
                 new MemberLists(result.clusterId(), members::current, transport, environment.peers(), loops::raft),
                 state.health(),

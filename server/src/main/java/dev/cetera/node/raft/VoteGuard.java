@@ -4,11 +4,14 @@ import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.logs.Log;
 import dev.cetera.node.MemberHealth;
+import dev.cetera.node.bootstrap.Bootstrap;
 import dev.cetera.node.bootstrap.LogMarker;
-import dev.cetera.node.bootstrap.LogMarker.State;
 import dev.cetera.raft.Message;
 import dev.cetera.raft.Raft;
 import dev.cetera.raft.Role;
+import dev.cetera.recovery.LogStatus;
+import dev.cetera.recovery.LogStatus.Evidence;
+import dev.cetera.recovery.LogStatus.State;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -24,14 +27,11 @@ import org.jspecify.annotations.Nullable;
 /// A member with a new log passes no message of a leader or candidate to raft until it has the sender's member list.
 /// If any list has its client URLs, which it has yet to publish, its ID has run before. It then *abstains*: it does not
 /// vote or campaign, and follows only a leader that a quorum without it has confirmed, until it has caught up.
-/// `docs/design/raft-and-wal.md` has the reasons.
+/// [LogStatus] draws these conclusions, and `docs/design/raft-and-wal.md` has the reasons.
 ///
 /// Confined to the "raft" loop.
 public final class VoteGuard {
     private static final Log LOG = Log.of("etcdserver");
-
-    /// The term of the entries that initial members derive from their flags. Every leader has a later one.
-    private static final long BOOTSTRAP_TERM = 1;
 
     /// The election timeouts without a leader after which a member that abstains reports it, and between two warnings.
     private static final int REPORT_TIMEOUTS = 3;
@@ -42,11 +42,10 @@ public final class VoteGuard {
     /// Cetera leader ask a quorum; see [Raft#readIndex].
     private static final int CONTEXT_BYTES = 2 * Long.BYTES;
 
-    private static final String WAITING = "waiting for a leader that the other voters elect, because it has lost its"
-            + " data (start the voters that are down or, if they are lost, run 'ceteractl cluster recover' on a member"
-            + " with data)";
+    /// The election timeouts for which a peer counts as running after its response.
+    private static final int RESPONSE_TIMEOUTS = 3;
 
-    /// What is known about a member that has called as a leader or candidate.
+    /// What is known about a member that has called as a leader or candidate, or has sent its list.
     private static final class Peer {
         /// Its message that waits for the member list.
         @Nullable
@@ -65,6 +64,12 @@ public final class VoteGuard {
 
         /// The term in which a quorum has confirmed it as the leader, or 0.
         long confirmedTerm;
+
+        /// Its latest member list, if it has sent one, and the tick at which that arrived.
+        @Nullable
+        List<Member> list;
+
+        long listTick;
     }
 
     private final long memberId;
@@ -76,8 +81,19 @@ public final class VoteGuard {
     private final long processId;
     private final Map<Long, Peer> peers = new HashMap<>();
 
-    /// The state of the marker once all changes are stored.
-    private State state;
+    /// Its state is that of the marker once all changes are stored.
+    private LogStatus log;
+
+    /// The index of the snapshot from which the member has started.
+    private final long snapshotIndex;
+
+    /// The latest member list that shows the earlier run.
+    private List<Member> formerList = List.of();
+
+    /// The leader whose log does not begin with this member's restore, or 0, and when that last showed.
+    private long unrestoredLeader;
+
+    private long unrestoredLeaderTick;
 
     private long ticks;
     private long leaderlessTicks;
@@ -91,38 +107,39 @@ public final class VoteGuard {
     /// @param store changes the marker before any later write to the WAL
     /// @param processId differs between the starts of a member
     public VoteGuard(
-            long memberId,
-            LogMarker marker,
+            Bootstrap.Result start,
             Consumer<State> store,
             MemberLists lists,
             MemberHealth health,
             int electionTicks,
             long processId) {
-        this.memberId = memberId;
-        this.marker = marker;
+        this.memberId = start.memberId();
+        this.marker = start.logMarker();
         this.store = store;
         this.lists = lists;
         this.health = health;
         this.electionTicks = electionTicks;
         this.processId = processId;
-        this.state = marker.state();
+        this.log = start.logStatus();
+        this.snapshotIndex = start.recovered().snapshot().index();
+        health.setLogStatus(log, null);
     }
 
     /// Returns whether the log is stored as complete. Until then the member must not publish its client URLs, which it
     /// would take for those of an earlier run after a restart.
     boolean isSettled() {
-        return state == State.COMPLETE && marker.state() == State.COMPLETE;
+        return log.isComplete() && marker.state() == State.COMPLETE;
     }
 
     /// Returns whether raft may receive a message.
     boolean admits(Message message) {
-        if (state == State.COMPLETE) {
+        if (log.isComplete()) {
             return true;
         }
         return switch (message) {
             case Message.VoteRequest request -> admitsCandidate(request);
-            case Message.Append _, Message.Heartbeat _, Message.InstallSnapshot _, Message.TimeoutNow _ ->
-                admitsLeader(message);
+            case Message.Append append -> admitsLeader(append) && continuesRestore(append);
+            case Message.Heartbeat _, Message.InstallSnapshot _, Message.TimeoutNow _ -> admitsLeader(message);
             case Message.ReadIndexReply reply -> {
                 onConfirmation(reply);
                 yield false;
@@ -133,7 +150,7 @@ public final class VoteGuard {
 
     private boolean admitsCandidate(Message.VoteRequest request) {
         var peer = peer(request.from());
-        if (peer.isOnlyOtherVoter || (state == State.NEW && peer.mayBootstrap && isOfBootstrap(request))) {
+        if (peer.isOnlyOtherVoter || (!log.abstains() && peer.mayBootstrap && isOfBootstrap(request))) {
             return true;
         }
         peer.held = request;
@@ -144,7 +161,7 @@ public final class VoteGuard {
     }
 
     private static boolean isOfBootstrap(Message message) {
-        return message instanceof Message.VoteRequest request && request.lastTerm() <= BOOTSTRAP_TERM;
+        return message instanceof Message.VoteRequest request && request.lastTerm() <= LogStatus.BOOTSTRAP_TERM;
     }
 
     private boolean admitsLeader(Message message) {
@@ -154,7 +171,7 @@ public final class VoteGuard {
         }
         if (beginRequest(peer)) {
             // A new member that cannot dial the leader catches up as one that has lost its log does.
-            if (state == State.LOST || peer.wasQueried) {
+            if (log.abstains() || peer.wasQueried) {
                 requestConfirmation(message.from());
             }
             peer.wasQueried = true;
@@ -167,6 +184,28 @@ public final class VoteGuard {
         boolean keepsAppend = peer.held instanceof Message.Append && message instanceof Message.Heartbeat;
         if (!keepsAppend && !(message instanceof Message.InstallSnapshot)) {
             peer.held = message;
+        }
+        return false;
+    }
+
+    /// Returns whether raft may compare an append with the log. The first entries of a restore equal those of a
+    /// bootstrap with the same flags, so raft would apply the entries of the old cluster to the restored backend.
+    /// The member therefore rejects them too. A leader with the restore then sends a snapshot, and any other one
+    /// its first entries.
+    private boolean continuesRestore(Message.Append append) {
+        if (!log.isRestoredAgain() || append.prevIndex() > snapshotIndex) {
+            return true;
+        }
+        if (append.prevIndex() == snapshotIndex) {
+            lists.transport()
+                    .send(List.of(
+                            new Message.AppendRejected(append.from(), memberId, append.term(), snapshotIndex, 0, 0)));
+        } else {
+            unrestoredLeader = append.from();
+            unrestoredLeaderTick = ticks;
+            // The restored cluster may have the same leader and term.
+            peer(append.from()).confirmedTerm = 0;
+            catchUpIndex = Long.MAX_VALUE;
         }
         return false;
     }
@@ -194,7 +233,7 @@ public final class VoteGuard {
         var peer = peer(reply.from());
         if (reply.context().length == CONTEXT_BYTES
                 && ByteBuffer.wrap(reply.context()).getLong() == processId
-                && reply.term() > peer.confirmedTerm) {
+                && reply.term() != peer.confirmedTerm) {
             peer.confirmedTerm = reply.term();
             catchUpIndex = reply.index();
         }
@@ -205,32 +244,69 @@ public final class VoteGuard {
     /// @return the peer's message that has waited for it and is now admitted, or null
     @Nullable
     Message onMemberList(long from, List<Member> members) {
-        if (state == State.COMPLETE) {
+        if (log.isComplete()) {
             return null;
         }
         var peer = peer(from);
         var held = peer.held;
         peer.held = null;
+        peer.list = members;
+        peer.listTick = ticks;
         if (hasRun(memberId, members)) {
+            formerList = members;
             // A list that no call has asked for may be outdated by the time of a call.
             peer.isOnlyOtherVoter |= held != null && voterIds(members).equals(Set.of(memberId, from));
-            if (state == State.NEW) {
-                change(State.LOST);
+            if (!log.abstains()) {
+                learn(Evidence.EARLIER_RUN);
                 logLoss();
                 peer.nextRequestTick = ticks;
             }
             return peer.isOnlyOtherVoter ? held : null;
         }
-        if (state == State.LOST || held == null) {
+        if (log.abstains()) {
+            if (hasNoVoterRun()) {
+                learn(Evidence.NO_VOTER_HAS_RUN);
+            }
+            return null;
+        }
+        if (held == null) {
             return null;
         }
         if (isOfBootstrap(held)) {
             peer.mayBootstrap = true;
             peer.nextRequestTick = ticks; // for its first message as the leader
         } else {
-            change(State.COMPLETE);
+            learn(Evidence.NO_EARLIER_RUN);
         }
         return held;
+    }
+
+    private boolean hasNoVoterRun() {
+        var current = currentLists();
+        return otherVoters(lists.members().get().members()).stream()
+                .map(voter -> current.get(voter.id()))
+                .allMatch(list -> list != null && list.stream().noneMatch(Member::hasRun));
+    }
+
+    private List<Member> otherVoters(List<Member> members) {
+        return members.stream()
+                .filter(member -> member.id() != memberId && !member.learner())
+                .toList();
+    }
+
+    /// Returns the lists of the peers that have responded recently, by their IDs.
+    private Map<Long, List<Member>> currentLists() {
+        var current = new HashMap<Long, List<Member>>();
+        peers.forEach((id, peer) -> {
+            if (peer.list != null && isRecent(peer.listTick)) {
+                current.put(id, peer.list);
+            }
+        });
+        return current;
+    }
+
+    private boolean isRecent(long tick) {
+        return ticks - tick < (long) RESPONSE_TIMEOUTS * electionTicks;
     }
 
     private static boolean hasRun(long id, List<Member> members) {
@@ -246,7 +322,7 @@ public final class VoteGuard {
 
     void onMemberListFailed(long from, String error) {
         var peer = peers.get(from);
-        if (state == State.NEW && peer != null && peer.held != null && !peer.failureLogged) {
+        if (log.state() == State.NEW && peer != null && peer.held != null && !peer.failureLogged) {
             peer.failureLogged = true;
             LOG.warning("this member gives no vote to " + MemberId.text(from) + " until it has read there whether its"
                     + " own ID has run before (" + error + ")");
@@ -254,18 +330,28 @@ public final class VoteGuard {
     }
 
     void tick(Raft raft) {
-        if (state == State.COMPLETE) {
+        if (log.isComplete()) {
             return;
         }
         if (ticks++ == 0) {
             start();
         }
-        leaderlessTicks = state == State.LOST && !followsLeader(raft) ? leaderlessTicks + 1 : 0;
-        long waitedTicks = leaderlessTicks - (long) REPORT_TIMEOUTS * electionTicks;
-        health.setAbstention(state == State.LOST, waitedTicks >= 0 ? WAITING : null);
-        if (waitedTicks >= 0 && waitedTicks % ((long) WARNING_TIMEOUTS * electionTicks) == 0) {
-            LOG.warning("this member does not vote, and is " + WAITING);
+        boolean hasUnrestoredLeader = log.isRestoredAgain() && unrestoredLeader != 0 && isRecent(unrestoredLeaderTick);
+        leaderlessTicks = log.abstains() && (hasUnrestoredLeader || !followsLeader(raft)) ? leaderlessTicks + 1 : 0;
+        if (leaderlessTicks % electionTicks == 1) {
+            fetchAllLists();
         }
+        long waitedTicks = leaderlessTicks - (long) REPORT_TIMEOUTS * electionTicks;
+        var wait = waitedTicks < 0
+                ? null
+                : hasUnrestoredLeader
+                        ? AbstentionReport.ofOtherHistory(unrestoredLeader)
+                        : AbstentionReport.of(otherVoters(formerList), currentLists(), log.isRestoredAgain());
+        boolean isDue = waitedTicks % ((long) WARNING_TIMEOUTS * electionTicks) == 0;
+        if (wait != null && (isDue || !wait.equals(health.abstentionWait()))) {
+            LOG.warning("this member does not vote, and is " + wait);
+        }
+        health.setLogStatus(log, wait);
     }
 
     /// A member that does not campaign remembers a leader that has fallen silent.
@@ -275,11 +361,15 @@ public final class VoteGuard {
 
     /// A peer that is not a candidate may be the only one that knows of an earlier run.
     private void start() {
-        if (state == State.LOST) {
+        if (log.abstains()) {
             logLoss();
         } else {
-            lists.knownIds().stream().filter(id -> id != memberId).forEach(lists::fetch);
+            fetchAllLists();
         }
+    }
+
+    private void fetchAllLists() {
+        lists.knownIds().stream().filter(id -> id != memberId).forEach(lists::fetch);
     }
 
     private void logLoss() {
@@ -289,26 +379,37 @@ public final class VoteGuard {
 
     /// Brings raft in line with the state. Called before raft's first input, and after each.
     void update(Raft raft) {
-        if (state != State.COMPLETE) {
+        if (!log.isComplete()) {
             var status = raft.status();
+            if (raft.termAt(raft.lastIndex()) > LogStatus.BOOTSTRAP_TERM) {
+                learn(Evidence.LEADER_ENTRY);
+            }
             if (Math.min(status.commit(), raft.durableIndex()) >= catchUpIndex) {
                 LOG.info("member " + MemberId.text(memberId) + " has caught up with its cluster, and may vote");
-                change(State.COMPLETE);
+                learn(Evidence.CAUGHT_UP);
             } else if (status.role() == Role.LEADER) {
-                change(State.COMPLETE);
+                learn(Evidence.CAUGHT_UP);
             }
         }
-        // With the bootstrap entries alone, it wins only the votes of members that have no more.
-        raft.allowCampaigns(
-                state == State.COMPLETE || (state == State.NEW && raft.termAt(raft.lastIndex()) <= BOOTSTRAP_TERM));
+        raft.allowCampaigns(log.mayCampaign());
     }
 
-    private void change(State next) {
-        state = next;
-        store.accept(next);
-        health.setAbstention(next == State.LOST, null);
-        if (next == State.COMPLETE) {
+    private void learn(Evidence evidence) {
+        var previous = log;
+        log = previous.after(evidence);
+        if (log.equals(previous)) {
+            return;
+        }
+        health.setLogStatus(log, null);
+        if (log.state() != previous.state()) {
+            store.accept(log.state());
+        }
+        if (previous.abstains() && log.state() == State.NEW) {
+            LOG.info("no voter has run since the restore, so member " + MemberId.text(memberId) + " may vote");
+        }
+        if (log.state() != previous.state() && !log.abstains()) {
             peers.clear();
+            catchUpIndex = Long.MAX_VALUE;
         }
     }
 }

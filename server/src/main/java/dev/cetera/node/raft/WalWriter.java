@@ -15,6 +15,7 @@ import dev.cetera.raft.Persisted;
 import dev.cetera.raft.Ready;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
+import dev.cetera.recovery.LogStatus;
 import dev.cetera.snap.Snapshots;
 import dev.cetera.wal.Wal;
 import java.io.IOException;
@@ -41,7 +42,7 @@ public final class WalWriter implements Loop.BatchHandler<WalWriter.Task> {
         record Flush() implements Task {}
 
         /// Changes the [LogMarker], before any later write becomes durable.
-        record Mark(LogMarker.State state) implements Task {}
+        record Mark(LogStatus.State state) implements Task {}
     }
 
     /// The WAL writer's outputs to the rest of the member. No method blocks.

@@ -30,8 +30,19 @@ public interface RaftTransport {
         return List.of();
     }
 
-    /// Returns the peer URLs that a member has named in its latest request. They differ from those in this member's log
-    /// if it has yet to apply a `member update`.
+    /// Returns the peers that have requested a stream of a member before this one has started.
+    default List<Member> earlyCallers(long clusterId, long memberId) {
+        return List.of();
+    }
+
+    /// Returns whether a peer that keeps dialling this member may have yet to become one of the [#earlyCallers].
+    /// That ends within seconds.
+    default boolean expectsEarlyCallers() {
+        return false;
+    }
+
+    /// Returns the peer URLs that a member has named in its latest request. They differ from those in this member's
+    /// log if it has yet to apply a `member update`.
     default List<String> announcedUrls(long member) {
         return List.of();
     }

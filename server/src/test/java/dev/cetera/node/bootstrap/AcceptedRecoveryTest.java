@@ -3,15 +3,21 @@ package dev.cetera.node.bootstrap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cetera.api.etcdserverpb.MemberAddRequest;
+import dev.cetera.config.Clustering;
 import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
+import dev.cetera.node.Callback;
 import dev.cetera.node.engine.InMemoryCluster;
 import dev.cetera.recovery.RecoveryFiles;
 import dev.cetera.recovery.RecoveryPlan;
+import dev.cetera.schema.Revision;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class AcceptedRecoveryTest {
@@ -144,6 +150,35 @@ class AcceptedRecoveryTest {
             assertThat(plan(cluster, cluster.leader(), cluster.reports::clear).refusal())
                     .contains("2 of 3");
             assertThat(plan(cluster, cluster.leader(), () -> {}).refusal()).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3.3, false", "3.7, false", "3.3, true", "3.7, true"})
+    void revisionStaysOnlyIfTheOtherOfTwoVotersHasNeverRun(String release, boolean hasRun) throws Exception {
+        try (var cluster = InMemoryCluster.startedAt(release, List.of("a"))) {
+            var survivor = cluster.member("a");
+            cluster.write("key");
+            if (hasRun) {
+                cluster.join("b").kill();
+            } else {
+                var typo = MemberAddRequest.newBuilder().addPeerURLs("http://typo:2380");
+                survivor.node().memberAdd(typo.build(), Callback.noop());
+            }
+            cluster.advanceTime(5_000);
+            var plan = plan(cluster, survivor, () -> {});
+            var byDefault = plan.forRequest(new RecoveryFiles.Request(Instant.EPOCH, true, 1000, true));
+            assertThat(byDefault.revisionBump()).isEqualTo(hasRun ? 1000 : 0);
+            assertThat(byDefault.describe().contains("are lost")).isEqualTo(hasRun);
+            assertThat(plan.forRequest(new RecoveryFiles.Request(Instant.EPOCH, true, 7))
+                            .revisionBump())
+                    .isEqualTo(7);
+
+            survivor.kill(); // only its log has the other's client URLs
+            survivor.config = survivor.config.withClustering(Clustering.DEFAULTS.withRestart(Clustering.Restart.ALONE));
+            survivor.start();
+            cluster.awaitReady();
+            assertThat(survivor.node().revision()).isEqualTo(hasRun ? 2 + Revision.DEFAULT_BUMP : 2);
         }
     }
 

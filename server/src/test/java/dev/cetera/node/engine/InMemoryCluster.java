@@ -1,15 +1,20 @@
 package dev.cetera.node.engine;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.cetera.api.Refusal;
 import dev.cetera.api.ceterapb.MemberReport;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.cetera.api.etcdserverpb.MemberAddRequest;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.api.mvccpb.KeyValue;
+import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Membership;
 import dev.cetera.cluster.UrlResolver;
+import dev.cetera.config.Clustering;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
@@ -45,6 +50,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -57,6 +63,8 @@ import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Members connected by an in-memory network. All run on the test's thread and advance only through [#runUntilIdle] and
@@ -72,7 +80,7 @@ public final class InMemoryCluster implements AutoCloseable {
 
         public @Nullable Engine engine;
 
-        int publishCount;
+        public int publishCount;
         int removalCount;
         public boolean paused;
         final List<Changes> appliedChanges = new ArrayList<>();
@@ -90,7 +98,11 @@ public final class InMemoryCluster implements AutoCloseable {
 
         public final List<Throwable> fatalErrors = new ArrayList<>();
         final List<Membership> membershipUpdates = new ArrayList<>();
-        public final List<dev.cetera.cluster.Member> remotes = new ArrayList<>();
+        public final List<Member> remotes = new ArrayList<>();
+
+        /// The members whose messages have arrived since its start, as their requests name their URLs.
+        private final Set<Member> callers = new LinkedHashSet<>();
+
         private boolean compactionDue;
 
         /// While true, its compactions make no progress.
@@ -130,6 +142,7 @@ public final class InMemoryCluster implements AutoCloseable {
         }
 
         public void start() throws IOException {
+            callers.clear();
             engine = Engine.open(
                     disk,
                     config,
@@ -183,6 +196,10 @@ public final class InMemoryCluster implements AutoCloseable {
 
         public long id() {
             return engine().state().memberId();
+        }
+
+        private Member asCaller() {
+            return Member.of(id(), List.of(peerUrl), "");
         }
 
         public boolean isLeader() {
@@ -267,13 +284,23 @@ public final class InMemoryCluster implements AutoCloseable {
         }
 
         @Override
-        public void addRemotes(List<dev.cetera.cluster.Member> others) {
+        public void addRemotes(List<Member> others) {
             from.remotes.addAll(others);
         }
 
         @Override
-        public List<dev.cetera.cluster.Member> knownRemotes() {
-            return List.copyOf(from.remotes);
+        public List<Member> knownRemotes() {
+            var unlisted = from.callers.stream()
+                    .filter(caller -> from.state().membership().member(caller.id()) == null);
+            return Stream.concat(from.remotes.stream(), unlisted).toList();
+        }
+
+        @Override
+        public List<Member> earlyCallers(long clusterId, long memberId) {
+            return members.values().stream()
+                    .filter(other -> callsEarly && other.engine != null)
+                    .map(TestMember::asCaller)
+                    .toList();
         }
 
         @Override
@@ -333,6 +360,9 @@ public final class InMemoryCluster implements AutoCloseable {
 
     /// Whether members announce the failover extensions to each other.
     boolean announcesFailover;
+
+    /// Whether the running members have dialled a member by the time that it opens its directory.
+    boolean callsEarly;
 
     /// Databases that were delivered.
     int snapshotsDelivered;
@@ -406,7 +436,7 @@ public final class InMemoryCluster implements AutoCloseable {
     public InMemoryCluster(String... names) {
         var cluster = java.util.Arrays.stream(names)
                 .map(name -> name + "=http://" + name + ":2380")
-                .collect(java.util.stream.Collectors.joining(","));
+                .collect(Collectors.joining(","));
         for (var name : names) {
             members.put(name, new TestMember(name, cluster));
         }
@@ -446,6 +476,38 @@ public final class InMemoryCluster implements AutoCloseable {
         var testMember = new TestMember(name, initialCluster);
         members.put(name, testMember);
         return testMember;
+    }
+
+    /// Adds a voter to the cluster of the leader, and waits until it serves.
+    public TestMember join(String name) throws Exception {
+        advanceTime(6_000); // a change of members needs connections of five seconds
+        var leader = leader();
+        var url = "http://" + name + ":2380";
+        var initialCluster = leader.state().membership().members().stream()
+                .map(member -> member.name() + "=" + member.peerUrls().getFirst() + ",")
+                .collect(Collectors.joining("", "", name + "=" + url));
+        leader.node().memberAdd(MemberAddRequest.newBuilder().addPeerURLs(url).build(), Callback.noop());
+        advanceTime(200);
+        var added = add(name, initialCluster);
+        added.config = added.config.withClustering(Clustering.DEFAULTS.withBeginning(Clustering.Beginning.JOIN));
+        added.start();
+        awaitReady();
+        return added;
+    }
+
+    /// Puts a key with the value `value` at the leader, and checks that the write is acknowledged.
+    public void write(String key) throws Exception {
+        var put = leader().put(key, "value");
+        advanceTime(200);
+        assertThat(put.values).hasSize(1);
+    }
+
+    /// Checks that no member leads for ten election timeouts.
+    public void assertNoLeader() throws Exception {
+        for (int i = 0; i < 100; i++) {
+            advanceTime(100);
+            assertThat(leaders()).isEmpty();
+        }
     }
 
     private @Nullable TestMember byId(long id) {
@@ -591,6 +653,9 @@ public final class InMemoryCluster implements AutoCloseable {
             for (var message : messageFilter.apply(List.of(sent.message()))) {
                 var to = byId(message.to());
                 if (to != null && isLinkOpen.test(new Link(sent.from(), to))) {
+                    if (sent.from().engine != null) {
+                        to.callers.add(sent.from().asCaller());
+                    }
                     boolean _ = to.engine().receiver().receive(message);
                 } else if (sent.from().engine != null) {
                     sent.from().engine().receiver().unreachable(message.to());
@@ -607,7 +672,7 @@ public final class InMemoryCluster implements AutoCloseable {
         }
 
         @Override
-        public CompletableFuture<Versions> versions(dev.cetera.cluster.Member member) {
+        public CompletableFuture<Versions> versions(Member member) {
             var testMember = byId(member.id());
             if (testMember == null || !reportsVersion.test(testMember)) {
                 return versionRequestsHang ? new CompletableFuture<>() : noResponse();
@@ -624,7 +689,7 @@ public final class InMemoryCluster implements AutoCloseable {
         }
 
         @Override
-        public CompletableFuture<Progress> progress(dev.cetera.cluster.Member member) {
+        public CompletableFuture<Progress> progress(Member member) {
             progressRequests++;
             var testMember = reachable(member);
             return testMember == null
@@ -656,7 +721,7 @@ public final class InMemoryCluster implements AutoCloseable {
         }
 
         @Override
-        public CompletableFuture<Long> renew(dev.cetera.cluster.Member leader, long leaseId, ForwarderTerm forwarder) {
+        public CompletableFuture<Long> renew(Member leader, long leaseId, ForwarderTerm forwarder) {
             leaseRequests++;
             var testMember = reachable(leader);
             if (testMember == null) {
@@ -668,8 +733,7 @@ public final class InMemoryCluster implements AutoCloseable {
         }
 
         @Override
-        public CompletableFuture<LeaseTimeToLiveResponse> timeToLive(
-                dev.cetera.cluster.Member leader, LeaseTimeToLiveRequest request) {
+        public CompletableFuture<LeaseTimeToLiveResponse> timeToLive(Member leader, LeaseTimeToLiveRequest request) {
             leaseRequests++;
             var testMember = reachable(leader);
             if (testMember == null) {
@@ -682,18 +746,17 @@ public final class InMemoryCluster implements AutoCloseable {
         }
 
         @Override
-        public CompletableFuture<List<dev.cetera.cluster.Member>> promote(
-                dev.cetera.cluster.Member leader, long learner, @Nullable String token) {
+        public CompletableFuture<List<Member>> promote(Member leader, long learner, @Nullable String token) {
             var testMember = reachable(leader);
             if (testMember == null) {
                 return noResponse();
             }
-            var future = new CompletableFuture<List<dev.cetera.cluster.Member>>();
+            var future = new CompletableFuture<List<Member>>();
             testMember.node().promoteAsLeader(learner, token, FutureCallback.of(future::complete, future));
             return future;
         }
 
-        private @Nullable TestMember reachable(dev.cetera.cluster.Member member) {
+        private @Nullable TestMember reachable(Member member) {
             var testMember = byId(member.id());
             return testMember == null || !respondsToPeers.test(testMember) ? null : testMember;
         }
@@ -706,7 +769,7 @@ public final class InMemoryCluster implements AutoCloseable {
         }
 
         @Override
-        public CompletableFuture<HashKVResponse> hashKv(dev.cetera.cluster.Member member, long revision) {
+        public CompletableFuture<HashKVResponse> hashKv(Member member, long revision) {
             Optional.ofNullable(byId(member.id())).ifPresent(hashRequests::add);
             var testMember = reachable(member);
             if (testMember == null) {

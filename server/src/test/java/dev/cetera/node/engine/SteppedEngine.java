@@ -70,7 +70,7 @@ public final class SteppedEngine implements AutoCloseable {
             return new Settings(snapshotCount, quotaBytes, bytes, initialCluster, token, retention, shrinkPolicy);
         }
 
-        Settings withInitialCluster(String cluster) {
+        public Settings withInitialCluster(String cluster) {
             return new Settings(snapshotCount, quotaBytes, maxRequestBytes, cluster, token, retention, shrinkPolicy);
         }
 

@@ -1,16 +1,22 @@
 package dev.cetera.node.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cetera.cluster.MemberId;
 import dev.cetera.config.Clustering;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.node.engine.InMemoryCluster;
 import dev.cetera.node.engine.InMemoryCluster.TestMember;
+import dev.cetera.node.engine.OtherPrograms;
 import dev.cetera.raft.Message;
-import dev.cetera.recovery.RecoveryFiles;
+import dev.cetera.recovery.LogStatus;
+import dev.cetera.recovery.RecoveryPlan;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Members with a new log, whose IDs have or have not run before. `WipeSimulation` adds faults.
@@ -21,26 +27,13 @@ class VoteGuardTest {
         member.config = member.config.withClustering(Clustering.DEFAULTS.withBeginning(beginning));
     }
 
-    private static void write(InMemoryCluster cluster, String key) throws Exception {
-        var put = cluster.leader().put(key, "value");
-        cluster.advanceTime(200);
-        assertThat(put.values).hasSize(1);
-    }
-
-    private static void assertNoLeader(InMemoryCluster cluster) throws Exception {
-        for (int i = 0; i < 100; i++) {
-            cluster.advanceTime(100);
-            assertThat(cluster.members.values()).noneMatch(TestMember::isLeader);
-        }
-    }
-
     /// Leaves `a` down with a write that `c` lacks, and `b` emptied beside `c`.
     private static InMemoryCluster emptiedBesideLaggingMember(Clustering.Beginning beginning) throws Exception {
         var cluster = InMemoryCluster.started("a", "b", "c");
-        write(cluster, "first");
+        cluster.write("first");
         cluster.member("c").stop();
         cluster.advanceTime(5_000);
-        write(cluster, "payment");
+        cluster.write("payment");
         cluster.member("a").kill();
         wipe(cluster.member("b"), beginning);
         // With `new` it starts only while no peer responds, and with `existing` only while one does.
@@ -56,7 +49,7 @@ class VoteGuardTest {
     void emptiedMemberElectsNoLeaderThatLacksAWrite(Clustering.Beginning beginning) throws Exception {
         try (var cluster = emptiedBesideLaggingMember(beginning)) {
             var emptied = cluster.member("b");
-            assertNoLeader(cluster);
+            cluster.assertNoLeader();
             assertThat(emptied.node().report().getAbstains()).isTrue();
             assertThat(emptied.node().report().getFaultsList())
                     .singleElement()
@@ -74,21 +67,21 @@ class VoteGuardTest {
             emptied.kill();
             emptied.start();
             cluster.advanceTime(5_000);
-            write(cluster, "with its vote");
+            cluster.write("with its vote");
         }
     }
 
     @Test
     void theAnswerSurvivesARestart() throws Exception {
         try (var cluster = emptiedBesideLaggingMember(Clustering.Beginning.FOUND)) {
-            assertNoLeader(cluster);
+            cluster.assertNoLeader();
             cluster.member("b").kill();
             cluster.member("b").start();
             // An emptied `a` has the bootstrap entries alone, and lists no member as having run.
             cluster.member("c").kill();
             wipe(cluster.member("a"), Clustering.Beginning.FOUND);
             cluster.member("a").start();
-            assertNoLeader(cluster);
+            cluster.assertNoLeader();
         }
     }
 
@@ -122,7 +115,7 @@ class VoteGuardTest {
     @Test
     void oneOfTwoVotersVotesForTheOtherAndCatchesUp() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b")) {
-            write(cluster, "key");
+            cluster.write("key");
             wipe(cluster.member("b"), Clustering.Beginning.JOIN);
             cluster.advanceTime(5_000);
             cluster.member("b").start();
@@ -138,7 +131,7 @@ class VoteGuardTest {
             cluster.member("a").start();
             cluster.member("b").start();
             cluster.awaitReady();
-            write(cluster, "key");
+            cluster.write("key");
             cluster.leader().kill();
             cluster.advanceTime(5_000);
             cluster.member("c").start();
@@ -153,10 +146,10 @@ class VoteGuardTest {
             cluster.listsMembers = _ -> false;
             cluster.member("a").start();
             cluster.member("b").start();
-            assertNoLeader(cluster);
+            cluster.assertNoLeader();
             cluster.listsMembers = _ -> true;
             cluster.awaitReady();
-            write(cluster, "key");
+            cluster.write("key");
 
             cluster.listsMembers = _ -> false;
             cluster.member("c").start();
@@ -168,26 +161,129 @@ class VoteGuardTest {
     @Test
     void memberThatHasPublishedItselfDoesNotTakeThatForAnEarlierRun() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            write(cluster, "key");
+            cluster.write("key");
             cluster.members.values().forEach(TestMember::kill);
             cluster.listsMembers = _ -> false;
             cluster.member("b").start();
             cluster.member("c").start();
             cluster.awaitReady();
-            write(cluster, "more");
+            cluster.write("more");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, LOST", "3, NEW", "3, LOST"})
+    void markerEndsWhenEtcdHasRunTheDirectory(int size, LogStatus.State marker) throws Exception {
+        try (var cluster = size == 1 ? InMemoryCluster.started("a") : InMemoryCluster.started("a", "b", "c")) {
+            cluster.write("payment");
+            for (var member : cluster.members.values()) {
+                member.stop();
+                member.disk.put(marker.marker(member.config.memberDir()), new byte[0]);
+                OtherPrograms.commitAsEtcd(member);
+            }
+            for (var member : cluster.members.values()) {
+                member.start();
+                member.kill(); // the start has erased the sign of etcd
+                member.start();
+            }
+            cluster.awaitReady();
+            cluster.write("key");
         }
     }
 
     @Test
-    void markerThatEtcdHasLeftDoesNotStopTheOnlyMember() throws Exception {
-        try (var cluster = InMemoryCluster.started("a")) {
-            var member = cluster.member("a");
-            member.stop();
-            member.disk.put(member.config.memberDir().resolve(RecoveryFiles.LOST_LOG), new byte[0]);
-            member.start();
-            cluster.awaitReady();
-            write(cluster, "key");
+    void markerOutlivesACrashBeforeTheFirstCommitOfTheBackend() throws Exception {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
+            var emptied = cluster.leader();
+            wipe(emptied, Clustering.Beginning.JOIN);
+            cluster.advanceTime(5_000);
+            // It receives a part of the log, and is told of no commit.
+            cluster.messageFilter = messages -> messages.stream()
+                    .map(message -> message instanceof Message.Append append && append.to() == emptied.id()
+                            ? new Message.Append(
+                                    append.to(),
+                                    append.from(),
+                                    append.term(),
+                                    append.prevTerm(),
+                                    append.prevIndex(),
+                                    append.entries(),
+                                    0)
+                            : message)
+                    .filter(message -> !(message instanceof Message.Heartbeat heartbeat
+                            && heartbeat.to() == emptied.id()
+                            && heartbeat.commit() > 0))
+                    .toList();
+            emptied.start();
+            cluster.advanceTime(3_000);
+            assertThat(emptied.state().status().lastIndex()).isGreaterThan(3);
+            emptied.kill();
+            emptied.start();
+            assertThat(emptied.node().report().getAbstains()).isTrue();
         }
+    }
+
+    @Test
+    void twoEmptiedMembersNameTheMemberWithData() throws Exception {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
+            cluster.write("payment");
+            var emptied = List.of(cluster.member("b"), cluster.member("c"));
+            emptied.forEach(member -> wipe(member, Clustering.Beginning.JOIN));
+            cluster.advanceTime(5_000);
+            for (var member : emptied) {
+                member.start();
+            }
+            cluster.assertNoLeader();
+            for (var member : emptied) {
+                assertThat(member.state().health().abstentionWait())
+                        .contains(
+                                "cluster recover",
+                                MemberId.text(cluster.member("a").id()) + " \"a\"")
+                        .doesNotContain("down");
+            }
+
+            cluster.member("c").stop();
+            cluster.advanceTime(5_000);
+            assertThat(cluster.member("b").state().health().abstentionWait())
+                    .contains("start the voters that are down");
+        }
+    }
+
+    @Test
+    void flagIsRefusedOnlyIfTheLossIsKnownAndPlanAlsoIfItIsNot() throws Exception {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
+            cluster.write("payment");
+            for (var member : cluster.members.values()) {
+                member.stop();
+            }
+            var emptied = cluster.member("b");
+            wipe(emptied, Clustering.Beginning.FOUND);
+            emptied.start();
+            cluster.advanceTime(5_000);
+            assertThat(refusal(emptied)).contains("has no data", "--force-new-cluster");
+            var unaware = emptied.disk.copy();
+
+            cluster.member("a").start();
+            cluster.advanceTime(5_000);
+            assertThat(refusal(emptied)).contains("has lost its data");
+            emptied.stop();
+            cluster.member("a").stop();
+            emptied.config = emptied.config.withClustering(Clustering.DEFAULTS.withRestart(Clustering.Restart.ALONE));
+            var marker = LogStatus.State.LOST.marker(emptied.config.memberDir());
+            assertThatThrownBy(emptied::start).hasMessageContainingAll("has lost its data", "delete " + marker);
+
+            emptied.disk.delete(marker);
+            for (var disk : List.of(emptied.disk, unaware)) {
+                emptied.disk = disk;
+                emptied.start();
+                cluster.awaitReady();
+                cluster.write("key");
+                emptied.stop();
+            }
+        }
+    }
+
+    private static String refusal(TestMember member) {
+        return new RecoveryPlan(member.node().report(), member.node().members(), Map.of(), 1).refusal();
     }
 
     @Test
@@ -199,7 +295,7 @@ class VoteGuardTest {
                             .receiver()
                             .receive(new Message.ReadIndexReply(emptied.id(), other, 9, 0, new byte[16])))
                     .isTrue();
-            assertNoLeader(cluster);
+            cluster.assertNoLeader();
         }
     }
 }

@@ -48,8 +48,14 @@ final class RecoverCommand {
             throw new CommandException(
                     ExitCode.ERROR, "a recovery is in progress; it ends when the member has started");
         }
-        var command =
-                new RecoverCommand(session, files, new RecoveryFiles.Request(Instant.now(), flags.isTrue("yes"), bump));
+        var command = new RecoverCommand(
+                session,
+                files,
+                new RecoveryFiles.Request(
+                        Instant.now(),
+                        flags.isTrue("yes"),
+                        bump,
+                        !flags.isSet("bump-revision") && !flags.hasValue("mark-compacted")));
         var directory = DataDirectory.of(path);
 
         var walDir = flags.isSet("wal-dir") || Files.exists(directory.wal())
@@ -68,7 +74,8 @@ final class RecoverCommand {
 
     private void recoverStopped(DataDirectory directory) throws CommandException, IOException, InterruptedException {
         var settings = files.readSettings();
-        var plan = StoppedSurvivor.plan(directory, settings, request.revisionBump());
+        var plan = StoppedSurvivor.plan(directory, settings, request.revisionBump())
+                .forRequest(request);
         print(plan.describe(StoppedSurvivor.hasMoved(plan, settings)), plan.refusal());
         if (request.execute()) {
             files.writeRequest(request);

@@ -11,7 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/// Selects the doctor's findings by which etcd could not start on a directory, or would serve wrong data. The doctor
+/// Selects the doctor's findings by which etcd could not start on a directory, would serve wrong data, or would vote
+/// with a lost log. The doctor
 /// also calls findings unsafe that only prevent a change of release, and these must not block the way back. Stateless.
 final class Objections {
     private static final Set<String> PREVENT_START = Set.of(
@@ -41,6 +42,7 @@ final class Objections {
         for (var finding : findings) {
             if (preventsStart(finding, etcd)
                     || finding.check().equals("member-diverged")
+                    || finding.check().equals("member-emptied")
                     || (finding.check().equals("alarm-corrupt")
                             && finding.member().equals(Doctor.memberName(directory)))) {
                 objections.add(finding);

@@ -27,6 +27,7 @@ class ObjectionsTest {
         "WARNING, alarm-nospace, 3.5.16, false, true",
         "WARNING, auth-revision-mismatch, 3.5.16, false, true",
         "UNSAFE, member-diverged, 3.5.16, true, false",
+        "UNSAFE, member-emptied, 3.5.16, true, false",
         "UNSAFE, hash-mismatch, 3.5.16, false, true"
     })
     void onlyWhatEtcdCannotServePreventsTheWayBack(

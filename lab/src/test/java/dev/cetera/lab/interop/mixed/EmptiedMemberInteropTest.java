@@ -82,6 +82,11 @@ class EmptiedMemberInteropTest {
         assertThat(health.statusCode()).isEqualTo(503);
         assertThat(health.body()).contains("\"health\":\"false\"", "has lost its data", "cluster recover");
 
+        emptied.kill();
+        assertThat(Ceteractl.doctorOnDataDirs("", emptied).messages("member-emptied"))
+                .hasSize(1);
+        emptied.launch(CETERA);
+
         cluster.member(0).launch(etcd);
         cluster.members().forEach(member -> assertHas(member, "payment"));
 
@@ -105,6 +110,29 @@ class EmptiedMemberInteropTest {
                 "no leader remembers the log", () -> cluster.status(other).getLeader() == 0);
         emptied.launch(CETERA, EXISTING);
         assertHas(emptied, "key");
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @Variants(
+            eachChange = "3.7",
+            daily = {"3.3", "3.4", "3.5", "3.6"})
+    void markersOfAFirstStartWithoutAQuorumEndWithARunOfEtcd(String release) throws Exception {
+        var etcd = Program.etcd(release);
+        var cetera = CETERA.withFlags("--initial-cluster-release=" + release);
+        var cluster = scope.closing(Cluster.of(scope.directory(), 3));
+        for (var member : cluster.members()) {
+            launchAndAwait(cluster, member, cetera, "starting server");
+            member.kill();
+            assertThat(member.dataDir().resolve("member/new-log")).exists();
+        }
+        cluster.start(List.of(etcd, etcd, etcd));
+        put(cluster, cluster.member(0), "payment");
+        cluster.awaitConvergence();
+        for (var member : cluster.members()) {
+            member.kill();
+        }
+        cluster.start(List.of(cetera, cetera, cetera));
+        cluster.members().forEach(member -> assertHas(member, "payment"));
     }
 
     @Test
