@@ -74,6 +74,7 @@ final class PeerPort implements AutoCloseable {
             clientListener.close();
             throw failure;
         }
+        transport.onListening(config.addresses().advertisePeer().stream().allMatch(Url::isLocal));
         for (var url : config.addresses().listenPeer()) {
             LOG.info("listening for peers on " + url);
         }

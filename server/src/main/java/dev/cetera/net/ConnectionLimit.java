@@ -77,6 +77,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     private final long connectionBytes;
     private final ConnectionCounter counter;
     private final AtomicBoolean warned = new AtomicBoolean();
+    private volatile boolean hasAccepted;
 
     /// The connection count shared by the limits of one process.
     private static final class ConnectionCounter {
@@ -265,8 +266,14 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object accepted) {
+        hasAccepted = true;
         register((Channel) accepted);
         ctx.fireChannelRead(accepted);
+    }
+
+    /// Returns whether a listening channel with this limit has had a connection.
+    public boolean hasAccepted() {
+        return hasAccepted;
     }
 
     /// Counts a connection until it closes. If it reaches the limit, its listening channel stops accepting.

@@ -235,6 +235,13 @@ public final class Bootstrap {
         new StartRelease(disk, config).record(initialState.release());
         environment.release().set(initialState.release());
         logMarker.store(initialState.logState());
+        if (initialState.bootstrapChanges().size() != 1) {
+            SoleStart.delete(disk, config.memberDir());
+        } else if (ForceNewClusterGuard.hasFlag(config)) {
+            SoleStart.DELIBERATE.write(disk, config.memberDir());
+        } else {
+            new SoleStart(environment.time().unixNanos(), "").write(disk, config.memberDir());
+        }
         var metadata = new Wal.Metadata(initialState.memberId(), initialState.clusterId());
         var wal = closeOnFailure(Wal.create(disk, config.effectiveWalDir(), metadata, environment.walOptions()));
         var v2Store = new V2Store();
@@ -290,6 +297,7 @@ public final class Bootstrap {
     }
 
     private Result restart(V2Deprecation v2Deprecation) throws IOException {
+        checkSoleStart();
         var snapshot = snapshots.loadNewest(meta ->
                 Wal.isValidSnapshot(disk, config.effectiveWalDir(), new Wal.SnapshotMark(meta.index(), meta.term())));
         if (snapshot == null) {
@@ -399,6 +407,19 @@ public final class Bootstrap {
                 forced);
     }
 
+    /// Refuses a directory that a bootstrap has made a second cluster, unless the operator insists.
+    private void checkSoleStart() throws IOException {
+        var soleStart = SoleStart.read(disk, config.memberDir());
+        if (soleStart == null || soleStart.equals(SoleStart.DELIBERATE)) {
+            return;
+        }
+        if (ForceNewClusterGuard.hasFlag(config)) {
+            SoleStart.DELIBERATE.write(disk, config.memberDir());
+        } else if (!soleStart.refusal().isEmpty()) {
+            throw new StartException(soleStart.refusal());
+        }
+    }
+
     /// Stores what the files show of the log, before a commit erases the sign of another program.
     private LogStatus examineLog(RecoveredState recovered, Backend backend, boolean hadBackend) throws IOException {
         boolean isForeign;
@@ -414,6 +435,9 @@ public final class Bootstrap {
                 backend.consistentIndex(),
                 isForeign));
         logMarker.store(status.state());
+        if (isForeign && status.contents() == LogStatus.Contents.RESTORE && recovered.lastIndex() == 1) {
+            SoleStart.DELIBERATE.write(disk, config.memberDir());
+        }
         return status;
     }
 

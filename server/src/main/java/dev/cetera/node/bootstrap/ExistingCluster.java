@@ -51,22 +51,32 @@ final class ExistingCluster {
                 .filter(member -> member.name().equals(config.name()))
                 .findFirst()
                 .orElseThrow(() -> new IllegalStateException("checked: the local name is among them"));
+        return join(self.id(), view, members);
+    }
+
+    /// Returns the initial state of a member that knows its ID and its cluster.
+    InitialState join(long memberId, ClusterView view) throws StartException {
+        return join(memberId, view, view.members());
+    }
+
+    /// Returns the initial state, with the version that `members` report at their URLs.
+    private InitialState join(long memberId, ClusterView view, List<Member> members) throws StartException {
         if (config.settings().get(MemberSetting.STRICT_JOIN_CHECK)) {
-            checkNeverStarted(self.id(), view);
+            checkNeverStarted(memberId, view);
         }
-        var version = compatibleVersion(members, self.id());
+        var version = compatibleVersion(members, memberId);
         if (version == null) {
             throw new StartException("incompatible with current running cluster");
         }
         LearnerLimit.check(config, view.members(), version);
         return new InitialState(
-                self.id(),
+                memberId,
                 view.clusterId(),
                 List.of(),
                 view.members(),
                 VersionPolicy.isDecided(version)
                         ? Releases.presentedAt(version, config.assumedRelease())
-                        : provisionalRelease(members, self.id()));
+                        : provisionalRelease(members, memberId));
     }
 
     /// Derives the release from the members' server versions, because a provisional cluster version does not reveal it.

@@ -42,11 +42,16 @@ public final class FormerMembers {
 
     /// Records a call of any removed member.
     public void onCall(long id, long nowNanos) {
-        if (ids.contains(MemberId.text(id)) && lastCallNanos.put(id, nowNanos) == null) {
+        if (ids.contains(MemberId.text(id)) && onSplit(id, nowNanos)) {
             Log.of("etcdserver")
                     .error("former member " + MemberId.text(id) + " has called, and was notified of its removal."
                             + " It may have accepted writes that this cluster lacks");
         }
+    }
+
+    /// Records a call from a second cluster, and returns whether it is not reported yet.
+    public boolean onSplit(long id, long nowNanos) {
+        return lastCallNanos.put(id, nowNanos) == null;
     }
 
     public List<Long> recentCallers(long nowNanos) {

@@ -76,6 +76,7 @@ final class Components {
     final BackgroundTasks tasks;
     final RemovalHandler removalHandler;
     final FormerMembers formerMembers;
+    final UnlistedCallers unlistedCallers;
     final boolean isForced;
     final RaftLoop raftLoop;
     final Failover failover;
@@ -225,6 +226,7 @@ final class Components {
         removalHandler = new RemovalHandler(
                 () -> successorCheck.onRemoved(members.current()), wasRemoved ? 5 * config.electionTicks() : 0);
         formerMembers = new FormerMembers(result.disk(), config.memberDir());
+        unlistedCallers = new UnlistedCallers(state, environment, result.disk(), formerMembers, shutdown::fail);
         isForced = result.forced();
 
         failover = new Failover(

@@ -45,11 +45,14 @@ final class PeerReceiver implements RaftReceiver {
 
     @Override
     public boolean receive(Message message) {
+        if (!components.unlistedCallers.admits(message.from())) {
+            return true; // ignored on purpose, which the transport must not report as an overload
+        }
         if (message instanceof Message.Append append) {
             components.failover.onLeaderCommit(append.commit());
         }
         if (components.removalHandler.ignoresPeers()) {
-            return true; // ignored on purpose, which the transport must not report as an overload
+            return true; // likewise
         }
         // A snapshot is accepted only together with its database.
         if (shutdown.isStopping() || message instanceof InstallSnapshot || !components.inboundFilter.admit(message)) {
@@ -131,7 +134,9 @@ final class PeerReceiver implements RaftReceiver {
     }
 
     private void admitSnapshot(InstallSnapshot message) throws IOException {
-        if (shutdown.isStopping() || !components.inboundFilter.admit(message)) {
+        if (shutdown.isStopping()
+                || !components.unlistedCallers.admits(message.from())
+                || !components.inboundFilter.admit(message)) {
             throw new IOException("the snapshot is not for this member, or the member is busy or stopping");
         }
         // From here on, ReceivedDatabases limits the number of snapshots.
@@ -146,6 +151,11 @@ final class PeerReceiver implements RaftReceiver {
         if (!isFormerPeer) {
             components.removalHandler.stopNow();
         }
+    }
+
+    @Override
+    public void calledByUnlisted(long peer) {
+        var _ = components.unlistedCallers.admits(peer);
     }
 
     @Override

@@ -83,6 +83,9 @@ public interface RaftReceiver {
     /// Reports that a peer considers this member permanently removed. The member stops.
     void removed(long peer);
 
+    /// Reports a request from a peer that is no member, and is among the [RaftTransport#knownRemotes].
+    default void calledByUnlisted(long peer) {}
+
     /// Reports a request from a member that was removed.
     default void calledByRemoved(long peer) {}
 

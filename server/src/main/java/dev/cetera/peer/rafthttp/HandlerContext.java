@@ -40,6 +40,10 @@ final class HandlerContext {
         this.transport = transport;
     }
 
+    EarlyCalls earlyCalls() {
+        return transport.earlyCalls();
+    }
+
     /// Returns the gate that [#onStarted] opens.
     ConnectionGate startGate() {
         return startGate;

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe; only [#close] blocks.
 public final class PeerTransport implements RaftTransport, AutoCloseable {
-    private static final int MAX_REMOTE_URLS = 16;
+    static final int MAX_REMOTE_URLS = 16;
 
     /// The maximum number of remotes. Any sender that knows the cluster ID can become one, and few are ever needed.
     private static final int MAX_REMOTES = 64;
@@ -60,6 +60,7 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     /// The header with each peer's URLs, from its latest request.
     private final Map<Long, String> announcedUrlHeaders = new ConcurrentHashMap<>();
 
+    private final EarlyCalls earlyCalls;
     private final HandlerContext handlerContext;
     private volatile @Nullable PeerContext peerContext;
 
@@ -88,6 +89,7 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
         log = new MergeLogger("rafthttp", time, options.release());
         serverLog = new MergeLogger("etcdserver", time, options.release());
         fileExecutor = Executors.newCachedThreadPool(new DefaultThreadFactory("peer-file", true));
+        earlyCalls = new EarlyCalls(time);
         handlerContext = new HandlerContext(this);
     }
 
@@ -260,6 +262,27 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
         return remotes.values().stream().map(Remote::member).toList();
     }
 
+    EarlyCalls earlyCalls() {
+        return earlyCalls;
+    }
+
+    /// Reports that the peer port accepts connections.
+    ///
+    /// @param isLocal whether only this host can reach the member
+    public void onListening(boolean isLocal) {
+        earlyCalls.onListening(isLocal ? 0 : options.retryDelayNanos());
+    }
+
+    @Override
+    public List<Member> earlyCallers(long clusterId, long memberId) {
+        return earlyCalls.callers(clusterId, memberId);
+    }
+
+    @Override
+    public boolean expectsEarlyCallers() {
+        return earlyCalls.isIncomplete(eventLoops.peerLimit().hasAccepted());
+    }
+
     @Override
     public List<String> announcedUrls(long member) {
         var urls = List.of(announcedUrlHeaders.getOrDefault(member, "").split(",", -1));
@@ -272,6 +295,10 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
             announcedUrlHeaders.put(id, peerUrls);
         } else {
             addRemote(id, List.of(peerUrls.split(",", -1)));
+            var currentContext = peerContext;
+            if (currentContext != null) {
+                currentContext.raftReceiver().calledByUnlisted(id);
+            }
         }
     }
 

@@ -112,6 +112,7 @@ final class RaftHandler extends ChannelDuplexHandler {
             responder = currentResponder;
             Runnable dispatch = () -> exchange = new RequestDispatcher(context, currentResponder).begin(request, path);
             if (isStreamRequest(request, path) && !context.startGate().isOpen()) {
+                context.earlyCalls().add(request.headers());
                 holdUntilStart(ctx, dispatch);
             } else {
                 dispatch.run();

@@ -1,0 +1,55 @@
+package dev.cetera.node.bootstrap;
+
+import com.google.gson.JsonObject;
+import dev.cetera.disk.Disk;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Records, in `member/sole-start`, that a cluster began with this member alone, by a bootstrap or a restore. Its IDs
+/// derive from its flags, so an earlier cluster may have had the same ones. etcd ignores the file. Immutable.
+///
+/// @param bootstrapUnixNanos when it bootstrapped; 0 if the operator has chosen the new cluster, by a restore or with
+///     `--force-new-cluster`
+/// @param refusal why the member must not start again, or empty
+public record SoleStart(long bootstrapUnixNanos, String refusal) {
+    public static final String FILE = "sole-start";
+
+    static final SoleStart DELIBERATE = new SoleStart(0, "");
+
+    /// For how long a bootstrap yields to the cluster in which the member has run before. Later, it may have
+    /// clients of its own.
+    private static final long YIELD_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+    public static @Nullable SoleStart read(Disk disk, Path memberDir) throws IOException {
+        return new JsonFile(disk, memberDir, FILE)
+                .<Optional<SoleStart>>read(
+                        json -> Optional.of(new SoleStart(
+                                json.get("bootstrapUnixNanos").getAsLong(),
+                                json.get("refusal").getAsString())),
+                        Optional.empty())
+                .orElse(null);
+    }
+
+    public void write(Disk disk, Path memberDir) throws IOException {
+        var json = new JsonObject();
+        json.addProperty("bootstrapUnixNanos", bootstrapUnixNanos);
+        json.addProperty("refusal", refusal);
+        new JsonFile(disk, memberDir, FILE).write(json);
+    }
+
+    /// Deletes the record of an earlier WAL.
+    static void delete(Disk disk, Path memberDir) throws IOException {
+        if (disk.exists(memberDir.resolve(FILE))) {
+            disk.delete(memberDir.resolve(FILE));
+            disk.syncDirectory(memberDir);
+        }
+    }
+
+    /// Returns whether the member stops if it finds its former cluster now.
+    public boolean yields(long unixNanos) {
+        return bootstrapUnixNanos != 0 && Math.abs(unixNanos - bootstrapUnixNanos) < YIELD_NANOS;
+    }
+}
