@@ -17,6 +17,7 @@ import dev.cetera.mvcc.KeySizes;
 import dev.cetera.node.Node;
 import dev.cetera.node.RemovedException;
 import dev.cetera.node.bootstrap.FirstStart;
+import dev.cetera.node.bootstrap.RestoredBackend;
 import dev.cetera.node.bootstrap.StartRelease;
 import dev.cetera.node.runtime.MemberRuntime;
 import dev.cetera.node.spi.CatchUpProgress;
@@ -36,7 +37,6 @@ import dev.cetera.watch.EventRing;
 import dev.cetera.watch.WatchLimits;
 import io.grpc.ServerServiceDefinition;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -159,13 +159,7 @@ final class DiskMember implements NodeFactory.RunningMember {
 
     /// Returns whether the member has no WAL yet, and therefore bootstraps or joins a cluster.
     static boolean isNew(Config config) {
-        var walDir = config.walDir();
-        var dir = walDir != null ? Path.of(walDir) : Path.of(config.dataDir(), "member", "wal");
-        try (var files = Files.newDirectoryStream(dir, "*.wal")) {
-            return !files.iterator().hasNext();
-        } catch (IOException absent) {
-            return true;
-        }
+        return !RestoredBackend.hasWal(Disk.real(), memberConfig(config));
     }
 
     /// Returns the release that a member with this configuration will most likely present.

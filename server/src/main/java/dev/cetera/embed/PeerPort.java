@@ -3,6 +3,8 @@ package dev.cetera.embed;
 import dev.cetera.config.Config;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.config.Url;
+import dev.cetera.disk.Disk;
+import dev.cetera.http.HttpRouter;
 import dev.cetera.http.WebPageGuard;
 import dev.cetera.http.WebPolicy;
 import dev.cetera.listener.MuxListener;
@@ -13,6 +15,7 @@ import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.EventLoops;
 import dev.cetera.node.JoinCredentials;
 import dev.cetera.node.Node;
+import dev.cetera.node.bootstrap.DuplicateRestoreCheck;
 import dev.cetera.peer.api.AutopilotEndpoints;
 import dev.cetera.peer.api.PeerEndpoints;
 import dev.cetera.peer.client.HttpPeerClient;
@@ -23,6 +26,7 @@ import dev.cetera.tls.ClientTls;
 import dev.cetera.version.PresentedRelease;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// A member's peer listeners, with the transport and the client through which it reaches other members. Thread-safe.
@@ -66,6 +70,7 @@ final class PeerPort implements AutoCloseable {
                     listeners.peerAddresses(),
                     maxMessageBytes,
                     DiskMember.isNew(config) ? MuxListener.StartupPolicy.REFUSE : MuxListener.StartupPolicy.WAIT,
+                    startupRoutes(config),
                     release,
                     () -> List.of(new WebPageGuard(webPolicy), peerTransport.newHandler()),
                     ConnectionTimeouts.DEFAULT);
@@ -78,6 +83,14 @@ final class PeerPort implements AutoCloseable {
         for (var url : config.addresses().listenPeer()) {
             LOG.info("listening for peers on " + url);
         }
+    }
+
+    private static Map<String, HttpRouter.Handler> startupRoutes(Config config) {
+        var check = DuplicateRestoreCheck.of(Disk.real(), DiskMember.memberConfig(config));
+        return check == null
+                ? Map.of()
+                : PeerEndpoints.fixedMembers(
+                        check.view().clusterId(), check.view().members());
     }
 
     private static PeerOptions options(Config config, PresentedRelease release) {

@@ -240,9 +240,24 @@ public final class MuxListener implements AutoCloseable {
             Supplier<List<ChannelHandler>> frontHandlers,
             ConnectionTimeouts timeouts)
             throws BindFailure {
+        return forPeers(
+                eventLoops, addresses, maxMessageBytes, startupPolicy, Map.of(), release, frontHandlers, timeouts);
+    }
+
+    /// Like the other `forPeers`, with routes that are served during the start whatever the policy.
+    public static MuxListener forPeers(
+            EventLoops eventLoops,
+            List<Address> addresses,
+            int maxMessageBytes,
+            StartupPolicy startupPolicy,
+            Map<String, HttpRouter.Handler> startupRoutes,
+            Supplier<Version> release,
+            Supplier<List<ChannelHandler>> frontHandlers,
+            ConnectionTimeouts timeouts)
+            throws BindFailure {
         var routerFuture = new CompletableFuture<HttpRouter>();
         var services = new DeferredRegistry();
-        var startupRouter = startupPolicy.router(routerFuture, release);
+        var startupRouter = startupPolicy.router(routerFuture, release).with(startupRoutes);
         var firstRouter = CompletableFuture.completedFuture(startupRouter);
         var context = new ListenerContext(
                 "peer",

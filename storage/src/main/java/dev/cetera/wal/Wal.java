@@ -143,6 +143,12 @@ public final class Wal implements Closeable {
         return WalDirectory.create(disk, dir, metadata, options);
     }
 
+    /// Moves a closed WAL of one segment to a directory without a WAL, which may be on another file system. After a
+    /// power loss, `to` has the whole WAL, or it has none and `from` is unchanged.
+    public static void move(Disk disk, Path from, Path to) throws IOException {
+        WalDirectory.move(disk, from, to);
+    }
+
     /// Opens a WAL with [WalOptions#DEFAULTS].
     public static OpenResult open(Disk disk, Path dir, SnapshotMark start, RepairLogger log) throws IOException {
         return open(disk, dir, start, log, WalOptions.DEFAULTS);

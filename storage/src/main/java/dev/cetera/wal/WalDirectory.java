@@ -28,6 +28,8 @@ final class WalDirectory {
     /// The temporary name of the first segment while it is created in an existing directory.
     private static final String FIRST_SEGMENT_TEMP_NAME = "first.tmp";
 
+    private static final int COPY_BYTES = 1 << 20;
+
     private WalDirectory() {}
 
     static boolean exists(Disk disk, Path dir) {
@@ -91,6 +93,31 @@ final class WalDirectory {
                 throw e;
             }
         }
+    }
+
+    static void move(Disk disk, Path from, Path to) throws IOException {
+        var segments = SegmentName.list(disk, from, (_, _) -> {});
+        if (segments.size() != 1) {
+            throw new IOException("cannot move the WAL in " + from + ", which has " + segments.size() + " segments");
+        }
+        var name = segments.getFirst().toString();
+        disk.createDirectories(to);
+        syncParent(disk, to);
+        var temporary = to.resolve(FIRST_SEGMENT_TEMP_NAME);
+        try (var source = Segment.openLocked(disk, from.resolve(name), OpenMode.WRITE);
+                var target = disk.open(temporary, OpenMode.CREATE)) {
+            requireNoWal(disk, to);
+            target.truncate(0);
+            var buffer = ByteBuffer.allocate(COPY_BYTES);
+            for (long position = 0; source.read(buffer.clear(), position) > 0; position += buffer.limit()) {
+                target.write(buffer.flip(), position);
+            }
+            target.sync();
+            disk.rename(temporary, to.resolve(name));
+            disk.syncDirectory(to);
+        }
+        deleteAll(disk, from);
+        syncParent(disk, from);
     }
 
     private static void requireNoWal(Disk disk, Path dir) throws IOException {

@@ -1,9 +1,10 @@
 package dev.cetera.ctl.doctor;
 
+import dev.cetera.api.etcdserverpb.Member;
 import java.util.List;
 
 /// Finds two clusters that have the same ID, as after a recovery during a partition. Stateless.
-final class SplitClusterCheck {
+public final class SplitClusterCheck {
     private SplitClusterCheck() {}
 
     /// Reports at most one finding.
@@ -12,6 +13,21 @@ final class SplitClusterCheck {
     static void run(List<MemberState> states, Findings findings) {
         for (var state : states) {
             for (var other : states) {
+                if (state.status() != null
+                        && other.status() != null
+                        && state.status().getHeader().getClusterId()
+                                == other.status().getHeader().getClusterId()
+                        && state.id() == other.id()
+                        && areTwoProcesses(state.id(), state.members(), other.members())) {
+                    findings.add(
+                            Severity.UNSAFE,
+                            Check.SPLIT_CLUSTER,
+                            Findings.CLUSTER,
+                            describeTwoProcesses(state.id(), state.endpoint(), other.endpoint()),
+                            "# Save a snapshot of each, and stop all. Then restore one snapshot on every host, with its"
+                                    + " --name, its --initial-advertise-peer-urls and the whole --initial-cluster.");
+                    return;
+                }
                 if (excludes(state, other) && excludes(other, state)) {
                     report(
                             "two clusters have the same ID, and both may accept writes: " + state.endpoint() + " and "
@@ -28,10 +44,26 @@ final class SplitClusterCheck {
                         Severity.UNSAFE,
                         Check.SPLIT_CLUSTER,
                         Findings.CLUSTER,
-                        "a recovery has split the member at " + state.endpoint()
+                        "a recovery, restore or bootstrap has split the member at " + state.endpoint()
                                 + " from a peer that has run since, so each may hold writes that the other lacks; its log names that peer",
-                        "# Keep the removed members off, and save their writes: see \"Two clusters\" in docs/operations.md.\n"
+                        "# Keep the members of one cluster off, and save their writes: see \"Two clusters\" in docs/operations.md.\n"
                                 + "# This report ends ten minutes after their last call."));
+    }
+
+    /// Returns whether two endpoints that respond with one cluster ID and member ID are different processes, and
+    /// not two addresses of one: each has published another name or client URL for that member.
+    public static boolean areTwoProcesses(long id, List<Member> list, List<Member> otherList) {
+        return list.stream()
+                .filter(member -> member.getID() == id)
+                .anyMatch(member -> otherList.stream()
+                        .anyMatch(other -> other.getID() == id
+                                && !(other.getName().equals(member.getName())
+                                        && other.getClientURLsList().equals(member.getClientURLsList()))));
+    }
+
+    public static String describeTwoProcesses(long id, String endpoint, String otherEndpoint) {
+        return endpoint + " and " + otherEndpoint + " are two processes with the member ID " + Long.toHexString(id)
+                + ", so each is a cluster of its own, as after restores without --initial-cluster";
     }
 
     private static boolean excludes(MemberState state, MemberState other) {

@@ -32,6 +32,7 @@ import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.raftpb.RaftCodec;
 import dev.cetera.recovery.LogStatus;
+import dev.cetera.recovery.RecoveryFiles;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Revision;
 import dev.cetera.snap.Snapshots;
@@ -129,6 +130,7 @@ public final class Bootstrap {
         try {
             var v2Deprecation = new V2Deprecation(config.settings());
             prepareDirectories(disk, config);
+            bootstrap.checkRestore();
             var result = Wal.exists(disk, config.effectiveWalDir())
                     ? bootstrap.restart(v2Deprecation)
                     : bootstrap.createMember();
@@ -147,6 +149,21 @@ public final class Bootstrap {
                 bootstrap.closeOpened();
             }
         }
+    }
+
+    private void checkRestore() throws IOException {
+        var restored = RestoredBackend.find(disk, config);
+        if (restored == null) {
+            return;
+        }
+        var duplicateCheck = DuplicateRestoreCheck.of(disk, config);
+        boolean isRecovery = ForceNewClusterGuard.hasFlag(config)
+                || disk.exists(config.memberDir().resolve(RecoveryFiles.REQUEST))
+                || disk.exists(config.memberDir().resolve(RecoveryFiles.ACCEPTED));
+        if (duplicateCheck != null && !isRecovery) {
+            duplicateCheck.run(environment.peers());
+        }
+        restored.placeWal();
     }
 
     private <T extends Closeable> T closeOnFailure(T file) {

@@ -20,6 +20,7 @@ import dev.cetera.node.StartException;
 import dev.cetera.node.bootstrap.AutopilotFile;
 import dev.cetera.node.bootstrap.ClusterHistory;
 import dev.cetera.node.bootstrap.NewDirectory;
+import dev.cetera.node.bootstrap.RestoredBackend;
 import dev.cetera.node.spi.AutopilotAction;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.PeerClient;
@@ -143,7 +144,7 @@ public final class Joiner {
         var stored = AutopilotFile.read(disk, config.memberDir());
         var damage = openFailure.isEmpty() ? stored.damage() : openFailure;
         boolean forced = config.clustering().restart() == Clustering.Restart.ALONE;
-        if (Wal.exists(disk, config.effectiveWalDir()) && (damage.isEmpty() || forced)) {
+        if (RestoredBackend.hasWal(disk, config) && (damage.isEmpty() || forced)) {
             if (stored.joinId() == 0 || !isUnfinished(disk, config)) {
                 var runningState = new AutopilotFile(0, "", stored.knownPeerUrls(), stored.members());
                 if (!runningState.equals(stored)) {

@@ -14,6 +14,7 @@ import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.mvcc.Store;
 import dev.cetera.node.Node;
 import dev.cetera.node.bootstrap.HostResolver;
+import dev.cetera.node.bootstrap.RestoredBackend;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.engine.Shutdown;
 import dev.cetera.node.integrity.CorruptionCheck;
@@ -22,7 +23,6 @@ import dev.cetera.node.request.LocalNode;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.RaftReceiver;
-import dev.cetera.wal.Wal;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -79,7 +79,7 @@ public final class MemberRuntime implements AutoCloseable {
     public static MemberRuntime start(
             Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment baseEnvironment)
             throws IOException {
-        boolean isRestart = Wal.exists(disk, config.effectiveWalDir());
+        boolean isRestart = RestoredBackend.hasWal(disk, config);
         boolean started = false;
         MemberRuntime member = null;
         try {

@@ -29,6 +29,9 @@ final class PeerUrlCheck {
         LOG.warning("the member list has the peer URLs " + String.join(",", listedMember.peerUrls())
                 + " for this member, but --initial-advertise-peer-urls is " + advertised
                 + "; if the member has moved, run 'member update " + MemberId.text(listedMember.id()) + " --peer-urls="
-                + advertised + "'");
+                + advertised + "'"
+                + (listedMember.peerUrls().equals(PeerUrls.DEFAULT)
+                        ? ". If several hosts were restored without --initial-cluster, restore them again with it"
+                        : ""));
     }
 }

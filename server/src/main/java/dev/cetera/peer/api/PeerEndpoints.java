@@ -83,11 +83,19 @@ public final class PeerEndpoints {
 
     // Members
 
+    /// Returns the route that serves a fixed member list, for a member that has yet to start.
+    public static Map<String, HttpRouter.Handler> fixedMembers(long clusterId, List<Member> members) {
+        return Map.of("/members", (request, reply) -> reply.accept(members(request, clusterId, members)));
+    }
+
     private void members(Request request, Consumer<Response> reply) {
-        reply.accept(
-                request.method().equals("GET")
-                        ? memberListResponse(node.members()).withHeader(CLUSTER_ID, clusterId())
-                        : Response.methodNotAllowed("GET"));
+        reply.accept(members(request, node.clusterId(), node.members()));
+    }
+
+    private static Response members(Request request, long clusterId, List<Member> members) {
+        return request.method().equals("GET")
+                ? memberListResponse(members).withHeader(CLUSTER_ID, Long.toHexString(clusterId))
+                : Response.methodNotAllowed("GET");
     }
 
     /// Serves Cetera's own endpoint for the divergence check.

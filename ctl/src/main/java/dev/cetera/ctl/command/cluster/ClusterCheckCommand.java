@@ -3,6 +3,7 @@ package dev.cetera.ctl.command.cluster;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dev.cetera.ctl.doctor.FindingsPrinter;
+import dev.cetera.ctl.doctor.SplitClusterCheck;
 import dev.cetera.ctl.health.ClusterHealth;
 import dev.cetera.ctl.health.Endpoint;
 import dev.cetera.ctl.health.HealthQuery;
@@ -51,7 +52,24 @@ record ClusterCheckCommand(ClusterHealth health, long minRevision, long memberCo
                 .filter(problem -> voterProblems.stream().noneMatch(other -> other.contains(problem)))
                 .forEach(problems::add);
         problems.addAll(voterProblems);
+        problems.addAll(duplicates());
         return problems;
+    }
+
+    private List<String> duplicates() {
+        var endpoints = health.endpoints();
+        var duplicates = new ArrayList<String>();
+        for (int i = 0; i < endpoints.size(); i++) {
+            var endpoint = endpoints.get(i);
+            endpoints.subList(0, i).stream()
+                    .filter(other -> other.clusterId() == endpoint.clusterId()
+                            && other.memberId() == endpoint.memberId()
+                            && SplitClusterCheck.areTwoProcesses(other.memberId(), other.members(), endpoint.members()))
+                    .findFirst()
+                    .ifPresent(other -> duplicates.add(
+                            SplitClusterCheck.describeTwoProcesses(other.memberId(), other.url(), endpoint.url())));
+        }
+        return duplicates;
     }
 
     private Optional<String> problemOf(Endpoint endpoint) {
