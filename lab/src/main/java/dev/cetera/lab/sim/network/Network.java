@@ -448,6 +448,16 @@ public final class Network {
         }
 
         @Override
+        public List<Member> earlyCallers(long clusterId, long memberId) {
+            return byUrl.entrySet().stream()
+                    .filter(url -> canCall(sender, url.getValue())
+                            && url.getValue().clusterId() == clusterId
+                            && url.getValue().state().membership().member(memberId) != null)
+                    .map(url -> Member.of(url.getValue().memberId(), List.of(url.getKey()), ""))
+                    .toList();
+        }
+
+        @Override
         public List<Member> knownRemotes() {
             return new TreeMap<>(byUrl)
                     .entrySet().stream()

@@ -112,6 +112,9 @@ final class WipeClients {
             ReferenceLog.check(kv.getVersion() == 1, () -> host + " has applied the write of " + key + " twice");
             revisions.put(key, kv.getModRevision());
         }
+        ReferenceLog.check(
+                revisions.containsKey(OtherPrograms.RESTORED_KEY) == (cluster.origin == WipeCluster.Origin.RESTORE),
+                () -> "the restored key is lost at " + host);
         for (var key : expectedKeys) {
             ReferenceLog.check(revisions.containsKey(key), () -> "the write of " + key + " is lost at " + host);
         }

@@ -32,6 +32,17 @@ import java.util.stream.Stream;
 /// The processes of a [WipeSimulation], with their time, randomness and network. It checks that a term has one leader,
 /// and decides which disks may be lost. Confined to the simulation thread.
 final class WipeCluster implements Network.Tap {
+    /// How the cluster begins.
+    enum Origin {
+        /// All members bootstrap together.
+        BOOTSTRAP,
+        /// All members are restored from one snapshot.
+        RESTORE,
+        /// One member bootstraps, and the others are added to it.
+        SOLE_MEMBER
+    }
+
+    final Origin origin;
     final EventQueue eventQueue = new EventQueue();
     final Report.Counts counts = new Report.Counts();
     final List<WipeProcess> processes = new ArrayList<>();
@@ -51,9 +62,10 @@ final class WipeCluster implements Network.Tap {
     private Consumer<WipeProcess> electionListener = _ -> {};
     private boolean leaderRemembersLostLog;
 
-    WipeCluster(long seed, int initialSize, Trace.Reader reader) {
-        this.initialSize = initialSize;
+    WipeCluster(long seed, int size, Trace.Reader reader) {
         this.random = new Random(new SplittableRandom(seed).nextLong());
+        this.origin = oneIn(2) ? Origin.BOOTSTRAP : oneIn(2) ? Origin.RESTORE : Origin.SOLE_MEMBER;
+        this.initialSize = origin == Origin.SOLE_MEMBER ? 1 : size;
         this.release = Releases.ALL.get(Math.floorMod(seed, Releases.ALL.size()));
         this.trace = new Trace(eventQueue, reader);
         this.limits = SimLimits.random(childRandom());
@@ -163,7 +175,7 @@ final class WipeCluster implements Network.Tap {
 
     Optional<WipeProcess> leader() {
         return processes.stream()
-                .filter(process -> process.host.isLeader())
+                .filter(process -> process.host.isLeader() && !process.isSecondCluster())
                 .max(Comparator.comparingLong(
                         process -> process.host.state().status().term()));
     }
@@ -218,7 +230,8 @@ final class WipeCluster implements Network.Tap {
     /// the member has never counted towards a quorum, or if all of this holds:
     ///
     /// - Every other member with a leader's entries lists its client URLs, or does not list it at all.
-    /// - The initial members without such entries are no quorum, or they would bootstrap the cluster again.
+    /// - The initial members without such entries are no quorum, or they would bootstrap the cluster again. An only
+    ///   initial member may, if the others are a quorum that stops it.
     /// - In every member list, the others with their data are a quorum, or there is one other voter in all lists.
     boolean mayWipe(WipeProcess victim) {
         if (victim.host.isPermanentlyStopped()) {
@@ -237,18 +250,20 @@ final class WipeCluster implements Network.Tap {
                 .map(this::votersOf)
                 .distinct()
                 .toList();
+        boolean mayBootstrapAlone = initialSize == 1 && victim == processes.getFirst();
         return !witnesses.isEmpty()
                 && witnesses.stream()
                         .allMatch(other -> other.durablyLists(victim.host.memberId())
                                 || (!other.members().isEmpty()
                                         && other.members().stream().noneMatch(victim::is)
                                         && other.members().stream().anyMatch(Member::hasRun)))
-                && 2 * blankInitial <= initialSize
+                && (initialSize == 1 || 2 * blankInitial <= initialSize)
                 && lists.stream().allMatch(voters -> {
                     long intact = voters.stream()
                             .filter(voter -> voter != victim && !voter.isEmptied() && voter.hasLog())
                             .count();
-                    return 2 * intact > voters.size() || (lists.size() == 1 && voters.size() == 2 && intact == 1);
+                    return 2 * intact > voters.size()
+                            || (!mayBootstrapAlone && lists.size() == 1 && voters.size() == 2 && intact == 1);
                 });
     }
 

@@ -8,6 +8,7 @@ import dev.cetera.lab.sim.event.EventQueue;
 import dev.cetera.lab.sim.host.Host;
 import dev.cetera.node.Callback;
 import dev.cetera.version.Feature;
+import java.io.IOException;
 import java.util.List;
 
 /// Injects the faults of a [WipeSimulation]. Besides single faults, it plays the two sequences in which an emptied
@@ -48,10 +49,10 @@ final class WipeFaults {
         });
     }
 
-    private void injectNext() {
+    private void injectNext() throws Exception {
         var victim = cluster.pickRandom(cluster.currentProcesses());
         long pause = cluster.within(3_000);
-        switch (cluster.random.nextInt(10)) {
+        switch (cluster.random.nextInt(12)) {
             case 0 -> victim.stopFor(cluster.within(5_000));
             case 1 -> cluster.currentProcesses().forEach(process -> process.stopFor(cluster.within(2_000)));
             case 2 -> isolate(victim, cluster.within(4_000));
@@ -65,16 +66,19 @@ final class WipeFaults {
                 loseDiskBesideLaggingMembers();
                 pause += 8 * EventQueue.SECOND;
             }
+            case 9 -> returnFromEtcd(cluster.oneIn(2) ? List.of(victim) : cluster.currentProcesses());
+            case 10 -> wipeFirstMember();
             default -> {
                 deposesNextLeader = true;
                 cluster.leader().ifPresent(leader -> leader.stopFor(0));
                 pause += 12 * EventQueue.SECOND;
             }
         }
+        RecoveryProbe.run(cluster, victim);
         after(pause, this::injectNext);
     }
 
-    private boolean wipe(WipeProcess victim, long downNanos) {
+    private boolean wipe(WipeProcess victim, long downNanos) throws Exception {
         if (!wipes) {
             return false;
         }
@@ -83,7 +87,25 @@ final class WipeFaults {
             return false;
         }
         victim.wipe(downNanos);
+        after(downNanos + cluster.within(1_000), () -> RecoveryProbe.run(cluster, victim));
         return true;
+    }
+
+    private void returnFromEtcd(List<WipeProcess> processes) throws IOException {
+        for (var process : processes) {
+            if (process.isServing()) {
+                process.returnFromEtcd(cluster.within(2_000));
+            }
+        }
+    }
+
+    /// It may be the only initial member, and may return before the others reach it.
+    private void wipeFirstMember() throws Exception {
+        var first = cluster.processes.getFirst();
+        long downNanos = cluster.within(2_000);
+        if (cluster.currentProcesses().contains(first) && wipe(first, downNanos) && cluster.oneIn(2)) {
+            isolate(first, downNanos + cluster.within(3_000));
+        }
     }
 
     private void isolate(WipeProcess victim, long nanos) {

@@ -13,6 +13,9 @@ import dev.cetera.lab.sim.reference.ReferenceLog;
 import dev.cetera.node.StartException;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.RaftTransport;
+import dev.cetera.recovery.LogStatus;
+import dev.cetera.wal.Wal;
+import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -40,6 +43,12 @@ final class WipeProcess implements Host.Environment {
 
     /// Whether its disk has an entry of a leader.
     private boolean hasLog;
+
+    /// Whether its disk began with a restore.
+    private boolean isRestored;
+
+    /// Whether it has bootstrapped again with its empty disk, beside the members that had joined it.
+    private boolean isSecondCluster;
 
     /// The member list that its disk had last.
     private List<Member> members = List.of();
@@ -74,7 +83,7 @@ final class WipeProcess implements Host.Environment {
     }
 
     boolean isServing() {
-        return host.isUp() && host.isPublished();
+        return host.isUp() && host.isPublished() && !isSecondCluster;
     }
 
     boolean hasCounted() {
@@ -87,6 +96,18 @@ final class WipeProcess implements Host.Environment {
 
     boolean hasLog() {
         return hasLog;
+    }
+
+    boolean hasData() {
+        return hasLog || isRestored;
+    }
+
+    boolean isSecondCluster() {
+        return isSecondCluster;
+    }
+
+    boolean hasStoredItsLoss() {
+        return LogStatus.State.read(host.disk(), host.config().memberDir()) == LogStatus.State.LOST;
     }
 
     List<Member> members() {
@@ -120,15 +141,40 @@ final class WipeProcess implements Host.Environment {
         }
     }
 
-    void wipe(long downNanos) {
+    /// Replaces the disk. In a restored cluster, an initial member's may be restored again.
+    void wipe(long downNanos) throws Exception {
         cluster.record(this, hasCounted ? "WIPE" : "WIPE_UNUSED");
         isEmptied |= hasCounted;
         hasLog = false;
+        isSecondCluster = false;
         members = List.of();
         listedAt.clear();
         durablyListed.clear();
         startAt(cluster.now() + downNanos);
-        host.replaceDisk(new FakeDisk(cluster.random.nextLong()));
+        if (cluster.origin == WipeCluster.Origin.RESTORE && isInitial && !(isEmptied && cluster.oneIn(3))) {
+            cluster.record(this, isEmptied ? "RESTORED_AGAIN" : "RESTORED");
+            restore();
+        } else {
+            isRestored = false;
+            host.replaceDisk(new FakeDisk(cluster.random.nextLong()));
+        }
+    }
+
+    void restore() throws Exception {
+        isRestored = true;
+        initialCluster = cluster.initialCluster();
+        host.replaceDisk(OtherPrograms.restore(host.config(), cluster.random.nextLong()));
+    }
+
+    /// Stops a member that serves, and leaves its directory as if etcd had run it since a start without a quorum.
+    void returnFromEtcd(long downNanos) throws IOException {
+        startAt(cluster.now() + downNanos);
+        host.kill();
+        var disk = host.disk().copy();
+        if (OtherPrograms.leaveAsEtcd(disk, cluster.oneIn(2) ? LogStatus.State.NEW : LogStatus.State.LOST)) {
+            cluster.record(this, "RUN_OF_ETCD");
+            host.replaceDisk(disk);
+        }
     }
 
     /// Starts the stopped member with `--force-new-cluster`, or without it.
@@ -137,15 +183,25 @@ final class WipeProcess implements Host.Environment {
         return host.start();
     }
 
-    /// An operator gives an initial member either its original flags or those of `member add`.
+    /// An operator gives an initial member either its original flags or those of `member add`. The first would not
+    /// bring back a restored backend.
     private void start() throws Exception {
         if (host.isUp() || cluster.now() < downUntil) {
             return;
         }
-        boolean joins = !isInitial || (isEmptied && cluster.oneIn(2));
+        boolean lacksRestore = cluster.origin == WipeCluster.Origin.RESTORE && !isRestored;
+        boolean isSole = cluster.origin == WipeCluster.Origin.SOLE_MEMBER;
+        boolean joins = !isInitial || lacksRestore || (isEmptied && cluster.oneIn(isSole ? 8 : 2));
         clustering = clustering.withBeginning(joins ? Clustering.Beginning.JOIN : Clustering.Beginning.FOUND);
         initialCluster = joins ? cluster.currentCluster() : cluster.initialCluster();
-        var _ = host.start();
+        boolean bootstrapsAlone = isSole && isEmptied && !joins && !Wal.exists(host.disk(), Host.WAL_DIR);
+        isSecondCluster |= bootstrapsAlone;
+        if (bootstrapsAlone) {
+            isSecondCluster = host.start() && !hasStoredItsLoss();
+            cluster.record(this, isSecondCluster ? "SECOND_BOOTSTRAP" : "CALLED_AT_START");
+        } else {
+            var _ = host.start();
+        }
     }
 
     @Override
@@ -161,6 +217,14 @@ final class WipeProcess implements Host.Environment {
     @Override
     public void onStep(Host stepped) {
         var state = host.state();
+        if (isSecondCluster) {
+            ReferenceLog.check(
+                    state.membership().members().size() <= 1
+                            && Set.of(0L, state.memberId())
+                                    .contains(state.status().leader()),
+                    () -> this + " has bootstrapped again, and follows its former cluster");
+            return;
+        }
         hasLog |= state.recoverableTerm() > 1;
         if (state.membership().members().size() > 0
                 && state.appliedIndex() >= state.status().commit()) {
@@ -184,6 +248,9 @@ final class WipeProcess implements Host.Environment {
 
     @Override
     public void onServing(Host serving) {
+        if (isSecondCluster) {
+            return;
+        }
         if (isEmptied) {
             cluster.record(this, "CAUGHT_UP");
         }
@@ -204,6 +271,14 @@ final class WipeProcess implements Host.Environment {
     @Override
     public boolean isRepairable(Host failed, Throwable failure) {
         var message = String.valueOf(failure.getMessage());
+        if (isSecondCluster && message.contains("second cluster")) {
+            cluster.eventQueue.schedule(0, () -> {
+                if (isSecondCluster) {
+                    cluster.record(this, "SECOND_CLUSTER_STOPPED");
+                    wipe(cluster.within(1_000));
+                }
+            });
+        }
         boolean lostLog = message.contains("raft log was lost");
         if (lostLog) {
             cluster.onLostLog();

@@ -1,5 +1,6 @@
 package dev.cetera.lab.sim.wipe;
 
+import dev.cetera.api.etcdserverpb.MemberAddRequest;
 import dev.cetera.cluster.Member;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
@@ -10,6 +11,7 @@ import dev.cetera.lab.sim.event.SimulationFailure;
 import dev.cetera.lab.sim.event.Trace;
 import dev.cetera.lab.sim.host.Host;
 import dev.cetera.lab.sim.reference.ReferenceLog;
+import dev.cetera.node.Callback;
 import dev.cetera.raft.EntryType;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,15 +32,17 @@ public final class WipeSimulation {
 
     private final WipeCluster cluster;
     private final WipeClients clients;
+    private final int size;
 
     private WipeSimulation(long seed, int members, Trace.Reader reader) {
-        this.cluster = new WipeCluster(seed, Math.max(2, members), reader);
+        this.size = Math.max(2, members);
+        this.cluster = new WipeCluster(seed, size, reader);
         this.clients = new WipeClients(cluster);
     }
 
     /// Runs one seed.
     ///
-    /// @param members the number of initial members; 1 stands for 2
+    /// @param members the number of members before the faults; 1 stands for 2
     /// @throws SimulationFailure if a guarantee is violated
     public static Report run(long seed, int members) {
         return run(seed, members, Trace.Reader.NONE);
@@ -58,10 +62,18 @@ public final class WipeSimulation {
 
     private Report run() throws Exception {
         boolean keepsDisks = cluster.oneIn(4);
-        boolean endsInBootstrap = keepsDisks && !cluster.oneIn(3);
+        boolean endsInBootstrap = keepsDisks && cluster.origin != WipeCluster.Origin.SOLE_MEMBER && !cluster.oneIn(3);
         var faults = new WipeFaults(cluster, !keepsDisks, !endsInBootstrap && cluster.oneIn(2));
+        if (cluster.origin == WipeCluster.Origin.RESTORE) {
+            for (var process : cluster.processes) {
+                process.restore();
+            }
+        }
         cluster.processes.forEach(process -> process.startAt(cluster.within(cluster.oneIn(5) ? 10_000 : 300)));
         clients.start();
+        while (cluster.processes.size() < size) {
+            addMember();
+        }
         faults.start();
         if (endsInBootstrap) {
             interruptBootstrap();
@@ -81,6 +93,18 @@ public final class WipeSimulation {
 
     private void runFor(long nanos) throws Exception {
         cluster.eventQueue.runUntil(cluster.now() + nanos);
+    }
+
+    /// Adds a voter, and waits until it serves. A cluster refuses that in the first seconds of its connections.
+    private void addMember() throws Exception {
+        awaitService(List.of());
+        runFor(6 * EventQueue.SECOND);
+        var added = cluster.addProcess();
+        var host = cluster.leader().orElseThrow().host;
+        var request = MemberAddRequest.newBuilder().addPeerURLs(Host.peerUrl(added.host.name));
+        host.schedule(host.incarnation(), 0, () -> host.node().memberAdd(request.build(), Callback.noop()));
+        added.startAt(cluster.now() + 500 * EventQueue.MILLISECOND);
+        awaitService(List.of());
     }
 
     private void startSoon(WipeProcess process) {

@@ -27,7 +27,8 @@ class WipeSimulationTest {
 
         var events = """
                 WIPE WIPE_UNUSED WIPE_BESIDE_LAGGING WIPE_BESIDE_DEPOSED CAUGHT_UP ADD REMOVE PROMOTE
-                BOOTSTRAP_INTERRUPTED CRASH_IN_RECOVERY
+                BOOTSTRAP_INTERRUPTED CRASH_IN_RECOVERY RESTORED_AGAIN RUN_OF_ETCD RECOVERY_OF_EMPTIED
+                FORCE_OF_EMPTIED CALLED_AT_START SECOND_BOOTSTRAP SECOND_CLUSTER_STOPPED
                 """;
         assertThat(List.of(events.strip().split("\\s+", -1)))
                 .allSatisfy(
