@@ -142,4 +142,29 @@ final class KeptChainCommandsTest {
             assertThat(backup.catalog().markers()).isEmpty();
         }
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "5, '', 2000000005",
+        "900000000, '', 2900000000",
+        "5, ' --bump-revision=1000000000', 2000000000",
+        "5, ' --bump-revision=100', 200"
+    })
+    void aDefaultRestorePassesARecoveryThatWasNotRecorded(long revision, String flag, long raised) throws IOException {
+        try (var backup = new ModelBackup(Format.DIRECTORY, new UnsyncedDisk(Disk.real()), root)) {
+            backup.start(Gap.NONE, 1, revision).snapshot();
+
+            assertThat(run("restore --to-latest" + flag).out()).contains("starts at revision " + raised + ",");
+        }
+    }
+
+    @Test
+    void aDefaultRestorePassesARecordedRestore() throws IOException {
+        try (var backup = new ModelBackup(Format.DIRECTORY, new UnsyncedDisk(Disk.real()), root)) {
+            backup.start(Gap.NONE, 1, 5).snapshot();
+            backup.start(Gap.OTHER_CLUSTER, 2, 2_000_000_005).snapshot();
+
+            assertThat(run("restore --to-revision=5").out()).contains("starts at revision 4000000000,");
+        }
+    }
 }

@@ -95,7 +95,7 @@ class RevisionBumpTest extends DataDirFixture {
 
             var restored = restore(backend(history, -1));
 
-            assertThat(restored.revision).isEqualTo(revision + 1_000_000_000).isEqualTo(restored.compactRevision);
+            assertThat(restored.revision).isEqualTo(revision + 2_000_000_000).isEqualTo(restored.compactRevision);
             assertThat(restored.ids.nodeId()).isEqualTo(ETCDS_IDS.nodeId());
             assertThat(restored.ids.clusterId()).isNotEqualTo(ETCDS_IDS.clusterId());
             for (long compacted : List.of(random.nextLong(revision) + 1, revision)) {
@@ -145,7 +145,7 @@ class RevisionBumpTest extends DataDirFixture {
         var result = run(backend(PUTS, -1), "new");
 
         assertThat(result.out()).isEmpty();
-        assertThat(result.err()).contains("from 4 to 1000000004", "cluster ID", "--bump-revision=0");
+        assertThat(result.err()).contains("from 4 to 2000000004", "cluster ID", "--bump-revision=0");
     }
 
     @Test
@@ -160,7 +160,7 @@ class RevisionBumpTest extends DataDirFixture {
     void theBackendOfARestoredMemberIsRaisedAgain() throws IOException {
         assertThat(run(backend(PUTS, -1), "first").code()).isZero();
 
-        assertThat(restore(snapDir("first").resolve("db")).revision).isEqualTo(2_000_000_004);
+        assertThat(restore(snapDir("first").resolve("db")).revision).isEqualTo(4_000_000_004);
     }
 
     @Test

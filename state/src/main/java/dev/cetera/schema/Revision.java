@@ -21,8 +21,12 @@ public record Revision(long main, long sub) implements Comparable<Revision> {
     /// The highest main revision that a backend may hold.
     public static final long MAX_MAIN = (1L << MAIN_BITS) - 1;
 
-    /// The amount by which a restore or a recovery raises the revision by default. It exceeds the writes that are lost.
+    /// The amount by which a recovery raises the revision by default. It exceeds the writes that are lost.
     public static final long DEFAULT_BUMP = 1_000_000_000;
+
+    /// The amount by which a restore raises the revision by default. It passes a recovery that followed the snapshot,
+    /// and still fits 31 bits.
+    public static final long RESTORE_BUMP = 2 * DEFAULT_BUMP;
 
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
     private static final int PUT_LENGTH = 17;

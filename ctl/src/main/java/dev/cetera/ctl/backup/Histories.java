@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 /// The start of a history follows from the two chains that meet there. [Retention] stores it as a [Marker] before it
 /// deletes that evidence, so a verdict does not change when the new history overtakes the old one. Immutable.
 public final class Histories {
-    /// A jump of this many revisions is taken for a raised revision. It is half of what a restore or a recovery adds by
-    /// default, because either may begin from an older state.
+    /// A jump of this many revisions is taken for a raised revision. It is half of what a recovery adds by default,
+    /// because that may begin from an older state.
     private static final long RAISED_BY = Revision.DEFAULT_BUMP / 2;
 
     /// The last restorable chain of a history that has ended.

@@ -72,7 +72,7 @@ public final class BackupCommands {
                                     Flag.number(
                                             "bump-revision",
                                             Revision.DEFAULT_BUMP,
-                                            "least distance above the highest known revision; 0 keeps revision and history"),
+                                            "least distance above the highest known revision; if omitted, the restore also adds at least 2000000000; 0 keeps revision and history"),
                                     Flag.bool(
                                             "mark-compacted",
                                             true,

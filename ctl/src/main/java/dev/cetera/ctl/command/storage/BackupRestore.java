@@ -11,6 +11,7 @@ import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.InterruptibleWait;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.schema.Revision;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -83,8 +84,7 @@ final class BackupRestore {
     private RestoreDestination.Backend replay(BackupSource source, RestorePoint point, Path snapDirectory)
             throws IOException {
         long highestRevision = source.catalog().highestRevision();
-        // A multiple of the bump, so that members agree on it while a running recorder raises the highest revision.
-        long revision = bump == 0 ? point.revision() : (highestRevision / bump + 2) * bump;
+        long revision = bump == 0 ? point.revision() : raise(point.revision(), highestRevision);
         var result = Replay.writeBackend(
                 source.disk(),
                 point,
@@ -113,5 +113,14 @@ final class BackupRestore {
         }
         return new RestoreDestination.Backend(
                 bump == 0 ? 0 : revision, "/" + result.fingerprint() + "/" + revision, "");
+    }
+
+    private long raise(long revision, long highestRevision) {
+        // A multiple of the bump, so that members agree on it while a running recorder raises the highest revision.
+        long aboveHighest = (highestRevision / bump + 2) * bump;
+        // The recorder may have missed a recovery.
+        return session.flags().hasValue("bump-revision")
+                ? aboveHighest
+                : Math.max(aboveHighest, revision + Revision.RESTORE_BUMP);
     }
 }

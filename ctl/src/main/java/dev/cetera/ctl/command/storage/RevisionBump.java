@@ -53,7 +53,7 @@ record RevisionBump(long amount, boolean explicit) {
                 List.of(
                         describe(revision, raised),
                         "The cluster ID derives from this revision, the keys and the auth state, so members that differ in them are refused.",
-                        "If the cluster was restored or recovered after this snapshot was taken, restore again with a larger --bump-revision.",
+                        "If the cluster was restored, or recovered twice, after this snapshot was taken, restore again with a larger --bump-revision.",
                         "To keep the history, or if etcd's own tool restores another host, use --bump-revision=0 on every host."));
     }
 

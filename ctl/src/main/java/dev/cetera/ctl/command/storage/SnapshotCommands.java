@@ -55,7 +55,7 @@ public final class SnapshotCommands {
                             RestoreFlags.withCommandFlags(
                                     Flag.number(
                                             "bump-revision",
-                                            Revision.DEFAULT_BUMP,
+                                            Revision.RESTORE_BUMP,
                                             "raise the revision by this much; if given, also as 0, the result is etcdutl's, with its cluster ID"),
                                     Flag.bool(
                                             "mark-compacted",

@@ -69,7 +69,7 @@ class AccidentInteropTest {
         backup.restore(List.of(member), "--to-latest --chain=1");
         member.start(etcd);
         assertThat(ctl.runOk("get key")).contains("precious");
-        backup.awaitRestorable(3, 2_000_000_000);
+        backup.awaitRestorable(3, 2_000_000_002);
         assertThat(backup.runOk("release --chain=2 --yes")).contains("--to-latest then restores chain 3 (1 key at");
         awaitList(backup, "only chain 2 expires", "1, [^\n]*\n(3, [^\n]*\n)+");
 

@@ -122,7 +122,7 @@ class BackupInteropTest {
         backup.restore(List.of(restored), "--to-revision=" + targetRevision);
         var restoredClient = client(restored.start(etcd));
         assertThat(keys(restoredClient)).hasSize(2).isEqualTo(expected);
-        assertThat(revision(restoredClient)).isEqualTo(2_000_000_000);
+        assertThat(revision(restoredClient)).isEqualTo(targetRevision + 2_000_000_000);
         assertThat(runOk(restored, "lease timetolive --keys " + Long.toHexString(lease)))
                 .contains("TTL(777s)", "[leased]");
         assertThat(runOk(restored, "role list")).isEqualTo(isRoleDeleted ? "early\n" : "early\nrevoked\n");
@@ -187,7 +187,7 @@ class BackupInteropTest {
         var restoredClient = client(restored.member(1));
         assertThat(keys(restoredClient)).isEqualTo(expected);
         restoredClient.kv().put("new", "1");
-        assertThat(restored.awaitConvergence().revision()).isEqualTo(2_000_000_001);
+        assertThat(restored.awaitConvergence().revision()).isEqualTo(targetRevision + 2_000_000_001);
     }
 
     @Test
@@ -256,7 +256,7 @@ class BackupInteropTest {
                 () -> items(api.get(CONFIG_MAPS + "?resourceVersion=0")).equals(itemsBefore));
         assertThat(items(api.get(CONFIG_MAPS))).isEqualTo(itemsBefore);
         assertThat(create(api, "after-the-restore")).isEqualTo(201);
-        backup.awaitRestorable(2, 2_000_000_001);
+        backup.awaitRestorable(2, deleteRevision + 2_000_000_000);
         assertThat(backup.runOk("list")).contains("the cluster ID changed");
         assertThat(backup.runOk("verify")).contains("chain 1: ok", "chain 2: ok");
     }

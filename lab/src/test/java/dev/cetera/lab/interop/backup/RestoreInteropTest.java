@@ -138,7 +138,7 @@ class RestoreInteropTest {
 
         restore(backup, third, cluster, "");
         third.start(etcd);
-        assertThat(cluster.awaitConvergence().revision()).isEqualTo(1_000_000_002);
+        assertThat(cluster.awaitConvergence().revision()).isEqualTo(2_000_000_002);
         assertThat(Ceteractl.forMember(third)
                         .runOk("get state --print-value-only")
                         .strip())
@@ -200,7 +200,7 @@ class RestoreInteropTest {
                 member.start(program);
                 try (var client = connect(member)) {
                     var response = client.kv().get(KeyRange.prefix(""));
-                    assertThat(response.header().revision()).as(program.name()).isEqualTo(1_000_000_003 + start);
+                    assertThat(response.header().revision()).as(program.name()).isEqualTo(2_000_000_003 + start);
                     assertThat(response.kvs())
                             .singleElement()
                             .satisfies(kv -> assertThat(kv.value().string()).isEqualTo("new"));
