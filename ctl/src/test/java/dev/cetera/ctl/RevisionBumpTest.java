@@ -3,9 +3,14 @@ package dev.cetera.ctl;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.api.etcdserverpb.AlarmMember;
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.api.leasepb.Lease;
 import dev.cetera.bolt.Bolt;
 import dev.cetera.ctl.snapshot.KeyHistory;
+import dev.cetera.ctl.snapshot.SnapshotAlarms;
 import dev.cetera.disk.Disk;
+import dev.cetera.lease.LeaseRow;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
@@ -106,17 +111,79 @@ class RevisionBumpTest extends DataDirFixture {
         }
     }
 
-    @Test
-    void anotherAuthStateGivesAnotherClusterId() throws IOException {
-        var withAuth = backend(PUTS, -1);
-        try (var backend = Backend.open(Disk.real(), withAuth)) {
-            backend.put(Bucket.AUTH, "authEnabled".getBytes(UTF_8), new byte[] {1});
+    private static Path withRow(Path file, Bucket bucket, byte[] key, byte[] value) throws IOException {
+        try (var backend = Backend.open(Disk.real(), file)) {
+            backend.put(bucket, key, value);
             backend.consistentIndex(backend.consistentIndex() + 1);
             backend.commit();
         }
+        return file;
+    }
+
+    private Path withLease(long id, long remainingSeconds) throws IOException {
+        var lease = Lease.newBuilder().setID(id).setTTL(60).setRemainingTTL(remainingSeconds);
+        return withRow(
+                backend(PUTS, -1), Bucket.LEASE, LeaseRow.key(id), lease.build().toByteArray());
+    }
+
+    private Path withAlarms(AlarmType... types) throws IOException {
+        var file = backend(PUTS, -1);
+        for (var type : types) {
+            var alarm = AlarmMember.newBuilder().setMemberID(0x1234).setAlarm(type);
+            withRow(file, Bucket.ALARM, alarm.build().toByteArray(), new byte[0]);
+        }
+        return file;
+    }
+
+    private List<AlarmType> alarmsOf(String member) throws IOException {
+        try (var tx = Bolt.view(Disk.real(), snapDir(member).resolve("db"))) {
+            return SnapshotAlarms.read(tx).stream().map(AlarmMember::getAlarm).toList();
+        }
+    }
+
+    @Test
+    void anotherAuthStateGivesAnotherClusterId() throws IOException {
+        var withAuth = withRow(backend(PUTS, -1), Bucket.AUTH, "authEnabled".getBytes(UTF_8), new byte[] {1});
 
         assertThat(restore(withAuth).ids.clusterId())
                 .isNotEqualTo(restore(backend(PUTS, -1)).ids.clusterId());
+    }
+
+    @Test
+    void theIdsOfLeasesCountTowardsTheClusterIdAndTheirTimesDoNot() throws IOException {
+        var restored = restore(withLease(7, 0));
+
+        assertThat(List.of(restored, restore(withLease(8, 0)), restore(backend(PUTS, -1))))
+                .extracting(member -> member.ids.clusterId())
+                .doesNotHaveDuplicates();
+        assertThat(restore(withLease(7, 30))).isEqualTo(restored);
+        assertThat(restore(withLease(7, 0), "--bump-revision=0").ids).isEqualTo(ETCDS_IDS);
+    }
+
+    @Test
+    void theDefaultClearsNoSpaceAndNamesTheCorruptAlarmThatItKeeps() throws IOException {
+        var result = run(withAlarms(AlarmType.NOSPACE, AlarmType.CORRUPT), "new");
+
+        assertThat(alarmsOf("new")).containsExactly(AlarmType.CORRUPT);
+        assertThat(result.err()).contains("Cleared the NOSPACE alarm", "CORRUPT alarm of member 1234", "alarm disarm");
+        assertThat(run(backend(PUTS, -1), "plain").err()).doesNotContain("alarm");
+    }
+
+    /// A member with an alarm refuses the writes that the others apply.
+    @Test
+    void onlyAKeptAlarmCountsTowardsTheClusterId() throws IOException {
+        var plain = restore(backend(PUTS, -1));
+
+        assertThat(restore(withAlarms(AlarmType.NOSPACE))).isEqualTo(plain);
+        assertThat(restore(withAlarms(AlarmType.CORRUPT)).ids.clusterId()).isNotEqualTo(plain.ids.clusterId());
+    }
+
+    @Test
+    void anExplicitBumpKeepsAllAlarmsAsEtcdutlDoes() throws IOException {
+        var result = run(withAlarms(AlarmType.NOSPACE, AlarmType.CORRUPT), "new", "--bump-revision=0");
+
+        assertThat(alarmsOf("new")).containsExactly(AlarmType.NOSPACE, AlarmType.CORRUPT);
+        assertThat(result.err()).contains("NOSPACE alarm of member 1234", "CORRUPT alarm of member 1234");
     }
 
     @Test
@@ -137,7 +204,7 @@ class RevisionBumpTest extends DataDirFixture {
     /// Hosts with different builds must form one cluster.
     @Test
     void theClusterIdIsStable() throws IOException {
-        assertThat(Long.toHexString(restore(backend(PUTS, -1)).ids.clusterId())).isEqualTo("45e035cc05b843b4");
+        assertThat(Long.toHexString(restore(backend(PUTS, -1)).ids.clusterId())).isEqualTo("bb6283384700e157");
     }
 
     @Test
@@ -160,7 +227,7 @@ class RevisionBumpTest extends DataDirFixture {
     void theBackendOfARestoredMemberIsRaisedAgain() throws IOException {
         assertThat(run(backend(PUTS, -1), "first").code()).isZero();
 
-        assertThat(restore(snapDir("first").resolve("db")).revision).isEqualTo(4_000_000_004);
+        assertThat(restore(snapDir("first").resolve("db")).revision).isEqualTo(4_000_000_004L);
     }
 
     @Test

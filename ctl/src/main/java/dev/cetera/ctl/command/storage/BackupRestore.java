@@ -112,7 +112,7 @@ final class BackupRestore {
                     "Warning: clients may have seen revisions up to " + highestRevision + "; restart all that watch");
         }
         return new RestoreDestination.Backend(
-                bump == 0 ? 0 : revision, "/" + result.fingerprint() + "/" + revision, "");
+                bump == 0 ? 0 : revision, "/" + result.fingerprint() + "/" + revision, "", false);
     }
 
     private long raise(long revision, long highestRevision) {

@@ -12,6 +12,7 @@ import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.snapshot.Restore;
 import dev.cetera.ctl.snapshot.RestoreDirectories;
+import dev.cetera.ctl.snapshot.SnapshotAlarms;
 import dev.cetera.disk.Disk;
 import dev.cetera.endpoint.Hosts;
 import dev.cetera.paths.NewPaths;
@@ -30,7 +31,8 @@ record RestoreDestination(Session session, Path dataDirectory, Path walDirectory
     /// @param raisedRevision see [Restore]
     /// @param tokenSuffix appended to the cluster token, which changes the cluster and member IDs
     /// @param contents identifies the data and changes only the cluster ID; empty for etcd's ID
-    record Backend(long raisedRevision, String tokenSuffix, String contents) {}
+    /// @param clearsNoSpace whether it has a NOSPACE alarm that the restore must clear
+    record Backend(long raisedRevision, String tokenSuffix, String contents, boolean clearsNoSpace) {}
 
     interface Source {
         /// Writes the file `db` into the directory.
@@ -72,6 +74,9 @@ record RestoreDestination(Session session, Path dataDirectory, Path walDirectory
             long localId = memberId(cluster, session.flags().text("name"));
             new Restore(Disk.real(), directories.snap(), directories.wal(), cluster, localId, backend.raisedRevision)
                     .run();
+            if (backend.clearsNoSpace) {
+                SnapshotAlarms.clearNoSpace(Disk.real(), directories.snap().resolve("db"));
+            }
             directories.publish();
         }
         for (var clusterMember : cluster.members()) {
