@@ -119,10 +119,7 @@ final class AlarmChecks {
                         Check.ALARM_CORRUPT,
                         member,
                         "the CORRUPT alarm is active, so the cluster refuses requests for keys",
-                        (alarm.getMemberID() == 0
-                                        ? "# Replace the members whose hashes differ."
-                                        : findings.replacementRemedy(alarm.getMemberID()))
-                                + "\nceteractl alarm disarm");
+                        corruptionRemedy(alarm.getMemberID(), findings));
             case NOSPACE ->
                 findings.add(
                         findings.target() == null ? Severity.UNSAFE : Severity.WARNING,
@@ -133,5 +130,14 @@ final class AlarmChecks {
                                 + "\nceteractl alarm disarm");
             case NONE, UNRECOGNIZED -> {}
         }
+    }
+
+    private static String corruptionRemedy(long memberId, Findings findings) {
+        if (memberId == 0) {
+            return "# Replace the members whose hashes differ.\nceteractl alarm disarm";
+        }
+        return findings.isGone(memberId)
+                ? "ceteractl alarm disarm\n# Its member is no longer in the cluster, as after a removal or a restore."
+                : findings.replacementRemedy(memberId) + "\nceteractl alarm disarm";
     }
 }

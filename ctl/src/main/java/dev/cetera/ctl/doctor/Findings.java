@@ -56,6 +56,11 @@ final class Findings {
         addCommands.put(id, Remedies.add(name.isEmpty() ? "NAME" : name, peerUrls));
     }
 
+    /// Whether [#describeMember] has recorded the members, and this one is not among them.
+    boolean isGone(long id) {
+        return !addCommands.isEmpty() && !addCommands.containsKey(id);
+    }
+
     /// Records that a member runs with `--autopilot`, for [#replacementRemedy].
     void markAutopilot(long id) {
         autopilotMemberIds.add(id);

@@ -2,6 +2,8 @@ package dev.cetera.ctl.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.api.etcdserverpb.AlarmMember;
+import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.Member;
 import dev.cetera.api.etcdserverpb.StatusResponse;
 import dev.cetera.ctl.doctor.HashCheck.MemberHash;
@@ -238,5 +240,21 @@ final class LiveChecksTest {
         var justRemoved = member("b", status(5, 5).setLeader('b'), "", a, b);
         assertThat(findingsOf(findings -> SplitClusterCheck.run(List.of(alone, justRemoved), findings)))
                 .isEmpty();
+    }
+
+    private static String remedyForCorruptAlarmOf(long memberId) {
+        var findings = new Findings(null);
+        findings.describeMember(0xa, "a", List.of("http://a:2380"));
+        var alarm = AlarmMember.newBuilder().setMemberID(memberId).setAlarm(AlarmType.CORRUPT);
+        AlarmChecks.report(alarm.build(), "name", new AlarmChecks.SpaceUsage(1, 0, ""), findings);
+        return findings.sorted().getFirst().remedy();
+    }
+
+    @Test
+    void theAlarmOfAMemberThatIsGoneOnlyNeedsDisarming() {
+        assertThat(remedyForCorruptAlarmOf(0xb))
+                .startsWith("ceteractl alarm disarm")
+                .doesNotContain("member remove");
+        assertThat(remedyForCorruptAlarmOf(0xa)).contains("member remove a").endsWith("ceteractl alarm disarm");
     }
 }
