@@ -69,7 +69,16 @@ public final class StartRelease {
                         stored.version(), recorded.equals(Releases.OLDEST) ? inferFromBackend(stored) : recorded);
             }
         } catch (IOException | RuntimeException e) {
-            return config.assumedRelease();
+            return estimateUnreadable();
+        }
+    }
+
+    /// The start will probably fail, and its last log line must have the format of the member's earlier ones.
+    private Version estimateUnreadable() {
+        try {
+            return disk.exists(file) ? readRecorded() : config.initialRelease();
+        } catch (IOException _) {
+            return config.initialRelease();
         }
     }
 
