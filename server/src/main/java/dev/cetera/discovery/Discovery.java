@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
 /// Derives the initial cluster from DNS SRV records, a discovery URL or a v3 discovery service.
 ///
 /// With a service, the methods block until all initial members have registered, and retry for as long as the service is
-/// unreachable. An interrupt ends them with an [InterruptedIOException]. Stateless.
+/// unreachable. With SRV records, a bootstrap blocks until most targets resolve. An interrupt ends either wait with an
+/// [InterruptedIOException]. Stateless.
 public final class Discovery {
     private Discovery() {}
 
@@ -42,7 +43,7 @@ public final class Discovery {
     /// @throws ClusterFullException if the service has all initial members already
     public static Config.Bootstrap join(Config config) throws IOException {
         if (usesSrv(config)) {
-            var members = new SrvDiscovery(config, InetAddress::getByName).join();
+            var members = new SrvDiscovery(config, InetAddress::getByName, Thread::sleep).join();
             return new Config.Bootstrap(members, config.bootstrap().token());
         }
         if (!usesService(config)) {
@@ -66,7 +67,7 @@ public final class Discovery {
     /// else the configured one. Nothing is registered.
     public static String observe(Config config) throws IOException {
         if (usesSrv(config)) {
-            return new SrvDiscovery(config, InetAddress::getByName).observe();
+            return new SrvDiscovery(config, InetAddress::getByName, Thread::sleep).observe();
         }
         return usesService(config)
                 ? withRendezvous(config, "get", Rendezvous::observe)

@@ -1,14 +1,17 @@
 package dev.cetera.discovery;
 
+import dev.cetera.config.Clustering.Beginning;
 import dev.cetera.config.Config;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.endpoint.SrvRecord;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.logs.Log;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -20,6 +23,7 @@ import java.util.Map;
 /// Records are skipped by etcd's rules, because Go and Cetera members must compute the same cluster ID. Immutable.
 final class SrvDiscovery {
     private static final Log LOG = Log.of("embed");
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
 
     /// Resolves a host name to an address.
     @FunctionalInterface
@@ -27,17 +31,24 @@ final class SrvDiscovery {
         InetAddress resolve(String host) throws UnknownHostException;
     }
 
+    /// The result of reading the records once.
+    ///
+    /// @param unresolved the number of records whose host has no address
+    private record Lookup(List<String> members, int unresolved, List<String> warnings) {}
+
     private final Config config;
     private final Resolver resolver;
+    private final Rendezvous.Sleeper sleeper;
 
-    SrvDiscovery(Config config, Resolver resolver) {
+    SrvDiscovery(Config config, Resolver resolver, Rendezvous.Sleeper sleeper) {
         this.config = config;
         this.resolver = resolver;
+        this.sleeper = sleeper;
     }
 
     /// Returns the initial cluster, which must include this member.
     String join() throws IOException {
-        var members = members();
+        var members = members(config.clustering().beginning() == Beginning.JOIN ? lookUp(List.of()) : awaitMajority());
         if (members.stream().noneMatch(member -> member.startsWith(config.name() + "="))) {
             throw new IOException(
                     "cannot find local etcd member " + GoStrconv.quote(config.name()) + " in SRV records");
@@ -47,21 +58,58 @@ final class SrvDiscovery {
 
     /// Returns the initial cluster.
     String observe() throws IOException {
-        return String.join(",", members());
+        return String.join(",", members(lookUp(List.of())));
     }
 
-    private List<String> members() throws IOException {
-        var domain = config.settings().get(MemberSetting.DISCOVERY_SRV);
+    /// Waits until more than half of the targets resolve. Otherwise hosts that resolve only themselves would each
+    /// bootstrap a cluster.
+    private Lookup awaitMajority() throws IOException {
+        var lookup = lookUp(List.of());
+        var logged = "";
+        while (lookup.unresolved > 0 && lookup.unresolved >= lookup.members.size()) {
+            var message = "only " + lookup.members.size() + " of " + (lookup.members.size() + lookup.unresolved)
+                    + " SRV targets resolve; waiting for more than half of them before bootstrapping a cluster."
+                    + " Publish the missing names, or delete their SRV records";
+            if (!message.equals(logged)) {
+                LOG.warning(message);
+                logged = message;
+            }
+            try {
+                sleeper.sleep(RETRY_INTERVAL);
+            } catch (InterruptedException _) {
+                Thread.currentThread().interrupt();
+                throw new InterruptedIOException("discovery was interrupted");
+            }
+            lookup = lookUp(lookup.warnings);
+        }
+        return lookup;
+    }
+
+    private List<String> members(Lookup lookup) throws IOException {
+        if (lookup.members.isEmpty()) {
+            throw new IOException("error querying DNS SRV records for _etcd-server-ssl and _etcd-server in "
+                    + GoStrconv.quote(config.settings().get(MemberSetting.DISCOVERY_SRV)) + ": no usable record");
+        }
+        lookup.members.forEach(
+                member -> LOG.notice("got bootstrap from DNS for etcd-server at " + Log.sanitize(member)));
+        return lookup.members;
+    }
+
+    /// Reads the records, and logs the warnings that are not among the `logged` ones.
+    private Lookup lookUp(List<String> logged) throws IOException {
         var ownSchemes = ownSchemes();
         var members = new ArrayList<String>();
+        var warnings = new ArrayList<String>();
+        int unresolved = 0;
         int nextName = 0;
-        for (var record : records(domain)) {
+        for (var record : records(warnings)) {
             String ownScheme;
             try {
                 ownScheme = ownSchemes.get(new InetSocketAddress(resolver.resolve(record.host()), record.port()));
             } catch (UnknownHostException _) {
-                LOG.warning(
+                warnings.add(
                         "couldn't resolve host " + Log.sanitize(record.url()) + " during SRV discovery, skipping it");
+                unresolved++;
                 continue;
             }
             if (ownScheme == null) {
@@ -70,16 +118,12 @@ final class SrvDiscovery {
             } else if (ownScheme.equals(record.scheme())) {
                 members.add(config.name() + "=" + record.url());
             } else {
-                LOG.warning("bootstrap at " + record.url() + " from DNS has scheme mismatch with the advertised "
+                warnings.add("bootstrap at " + record.url() + " from DNS has scheme mismatch with the advertised "
                         + ownScheme + " peer URL, skipping it");
             }
         }
-        if (members.isEmpty()) {
-            throw new IOException("error querying DNS SRV records for _etcd-server-ssl and _etcd-server in "
-                    + GoStrconv.quote(domain) + ": no usable record");
-        }
-        members.forEach(member -> LOG.notice("got bootstrap from DNS for etcd-server at " + Log.sanitize(member)));
-        return members;
+        warnings.stream().filter(warning -> !logged.contains(warning)).forEach(LOG::warning);
+        return new Lookup(members, unresolved, warnings);
     }
 
     /// The schemes of the advertised peer URLs, by resolved address.
@@ -97,14 +141,15 @@ final class SrvDiscovery {
         return schemes;
     }
 
-    private List<SrvRecord> records(String domain) {
+    private List<SrvRecord> records(List<String> warnings) {
+        var domain = config.settings().get(MemberSetting.DISCOVERY_SRV);
         var suffix = config.settings().get(MemberSetting.DISCOVERY_SRV_NAME);
         var records = new ArrayList<SrvRecord>();
         for (var scheme : List.of("https", "http")) {
             try {
                 records.addAll(SrvRecord.lookup("etcd-server", scheme, suffix, domain));
             } catch (IOException e) {
-                LOG.warning("couldn't resolve during SRV discovery (" + e.getMessage() + ")");
+                warnings.add("couldn't resolve during SRV discovery (" + e.getMessage() + ")");
             }
         }
         return records;

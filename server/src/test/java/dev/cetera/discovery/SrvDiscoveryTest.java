@@ -4,11 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.config.Config;
+import dev.cetera.logs.LogLines;
 import dev.cetera.testkit.DnsServer;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
@@ -17,8 +21,9 @@ import org.junit.jupiter.api.Test;
 class SrvDiscoveryTest {
     private static final String HTTP_SERVICE = "_etcd-server._tcp.example.test";
     private static final String HTTPS_SERVICE = "_etcd-server-ssl._tcp.example.test";
-    private static final Map<String, String> HOSTS =
-            Map.of("A.example.test", "127.0.0.11", "b.example.test", "127.0.0.12", "127.0.0.12", "127.0.0.12");
+
+    private final Map<String, String> hosts = new HashMap<>(
+            Map.of("A.example.test", "127.0.0.11", "b.example.test", "127.0.0.12", "127.0.0.12", "127.0.0.12"));
 
     @AutoClose
     private final DnsServer dns = new DnsServer();
@@ -32,14 +37,70 @@ class SrvDiscoveryTest {
         return Config.ofFlags(allFlags.toArray(String[]::new));
     }
 
-    private static SrvDiscovery discovery(String... flags) {
-        return new SrvDiscovery(config(flags), host -> {
-            var address = HOSTS.get(host);
-            if (address == null) {
-                throw new UnknownHostException(host);
-            }
-            return InetAddress.ofLiteral(address);
+    private InetAddress resolve(String host) throws UnknownHostException {
+        var address = hosts.get(host);
+        if (address == null) {
+            throw new UnknownHostException(host);
+        }
+        return InetAddress.ofLiteral(address);
+    }
+
+    /// Returns a discovery that must not wait.
+    private SrvDiscovery discovery(String... flags) {
+        return new SrvDiscovery(config(flags), this::resolve, _ -> {
+            throw new AssertionError("it waits");
         });
+    }
+
+    private void addTargets(String... names) {
+        for (var name : names) {
+            dns.add(HTTP_SERVICE, name + ".example.test", 2380);
+        }
+    }
+
+    @Test
+    void aBootstrapWaitsUntilMoreThanHalfOfTheTargetsResolve() throws IOException {
+        addTargets("b", "c", "d", "e");
+        var published = new ArrayDeque<>(List.of("other", "c", "d", "e"));
+        var discovery = new SrvDiscovery(
+                config(), this::resolve, _ -> hosts.put(published.remove() + ".example.test", "127.0.0.13"));
+
+        try (var log = new LogLines("embed")) {
+            assertThat(discovery.join())
+                    .isEqualTo(
+                            "b=http://b.example.test:2380,0=http://c.example.test:2380,1=http://d.example.test:2380");
+            assertThat(String.join("\n", log.lines))
+                    .containsOnlyOnce("only 1 of 4 SRV targets resolve; waiting")
+                    .containsOnlyOnce("only 2 of 4 SRV targets resolve; waiting")
+                    .containsOnlyOnce("couldn't resolve host http://e.example.test:2380");
+        }
+    }
+
+    @Test
+    void aMinorityOfStaleRecordsDelaysNoBootstrap() throws IOException {
+        addTargets("A", "b", "gone");
+
+        assertThat(discovery().join()).isEqualTo("0=http://A.example.test:2380,b=http://b.example.test:2380");
+    }
+
+    @Test
+    void aJoiningMemberAndAProxyWaitForNoMajority() throws IOException {
+        addTargets("A", "b", "gone", "lost");
+
+        assertThat(discovery("--initial-cluster-state=existing").join())
+                .isEqualTo(discovery().observe())
+                .isEqualTo("0=http://A.example.test:2380,b=http://b.example.test:2380");
+    }
+
+    @Test
+    void anInterruptEndsTheWait() {
+        addTargets("b", "gone");
+        var discovery = new SrvDiscovery(config(), this::resolve, _ -> {
+            throw new InterruptedException();
+        });
+
+        assertThatThrownBy(discovery::join).isInstanceOf(InterruptedIOException.class);
+        assertThat(Thread.interrupted()).isTrue();
     }
 
     @Test
