@@ -2,6 +2,7 @@ package dev.cetera.launcher;
 
 import dev.cetera.config.Clustering;
 import dev.cetera.config.Config;
+import dev.cetera.config.IgnoredDirectory;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.embed.Standalone;
@@ -22,11 +23,11 @@ import java.util.regex.Pattern;
 /// Detects that a member is about to bootstrap a cluster only because it lacks the settings of an existing one. Clients
 /// would take that empty cluster for theirs. Immutable.
 ///
-/// @param ignoredDataDir the data directory that the file of `ETCD_CONFIG_FILE` has replaced, or empty
+/// @param ignoredDirectories those that the settings name without effect
 /// @param checksHost whether to examine the files of the host packages
 /// @param isUnderDropIn whether the member runs in place of etcd, under `use-cetera.conf`
 /// @param root the root of the file system that has these files
-record BootstrapGuard(String ignoredDataDir, boolean checksHost, boolean isUnderDropIn, Path root) {
+record BootstrapGuard(List<IgnoredDirectory> ignoredDirectories, boolean checksHost, boolean isUnderDropIn, Path root) {
     /// The variable by which `cetera.service` enables the checks of the host.
     static final String HOST_VARIABLE = "CETERA_CHECK_HOST";
 
@@ -40,9 +41,9 @@ record BootstrapGuard(String ignoredDataDir, boolean checksHost, boolean isUnder
     /// The levels below a writable directory of the service that are searched for data directories.
     private static final int SEARCH_DEPTH = 3;
 
-    static BootstrapGuard of(String ignoredDataDir, Map<String, String> environment) {
+    static BootstrapGuard of(List<IgnoredDirectory> ignoredDirectories, Map<String, String> environment) {
         return new BootstrapGuard(
-                ignoredDataDir,
+                ignoredDirectories,
                 "true".equals(environment.get(HOST_VARIABLE)),
                 "true".equals(environment.get(Product.DROP_IN_VARIABLE)),
                 Path.of("/"));
@@ -51,12 +52,14 @@ record BootstrapGuard(String ignoredDataDir, boolean checksHost, boolean isUnder
     /// Decides whether the member may bootstrap a cluster. One that restarts or has the state `existing` is never
     /// refused.
     BootstrapPermission check(Config config) {
-        if ((ignoredDataDir.isEmpty() && !checksHost && !isUnderDropIn)
+        if ((ignoredDirectories.isEmpty() && !checksHost && !isUnderDropIn)
                 || config.clustering().beginning() == Clustering.Beginning.JOIN
                 || !Standalone.isNew(config)) {
             return Standalone.checkBootstrap(config);
         }
-        return checkIgnoredDataDir(config)
+        return ignoredDirectories.stream()
+                .flatMap(ignored -> checkIgnored(ignored, config).stream())
+                .findFirst()
                 .or(() -> checkDropIn(config))
                 .or(() -> checkHost(config))
                 .<BootstrapPermission>map(
@@ -77,16 +80,15 @@ record BootstrapGuard(String ignoredDataDir, boolean checksHost, boolean isUnder
                 + " remove it afterwards");
     }
 
-    /// The variable may be left from another installation, and its file replaces all flags without notice.
-    private Optional<String> checkIgnoredDataDir(Config config) {
-        if (ignoredDataDir.isEmpty()) {
-            return Optional.empty();
-        }
+    private static Optional<String> checkIgnored(IgnoredDirectory ignored, Config config) {
+        var dir = Path.of(ignored.path());
         try {
-            return findMember(Path.of(ignoredDataDir), Path.of(config.dataDir()), Files::isReadable, 0)
-                    .map(dataDir -> dataDir + " holds a member, but the file of ETCD_CONFIG_FILE replaces all flags"
-                            + " and variables, and selects " + config.dataDir() + "; unset ETCD_CONFIG_FILE, or for a"
-                            + " new cluster pass the file as --config-file");
+            return findMember(dir, Path.of(config.dataDir()), Files::isReadable, 0)
+                                    .isPresent()
+                            || hasWal(dir)
+                    ? Optional.of(dir + " holds a member, but " + ignored.cause() + ". This member would use "
+                            + config.dataDir() + "; " + ignored.remedy())
+                    : Optional.empty();
         } catch (IOException _) {
             return Optional.empty(); // this user cannot have run a member there
         }

@@ -151,10 +151,10 @@ public final class Main {
             case Outcome.Check(var config, var notes) -> check(config, notes, systemd);
             case Outcome.Proxy proxy -> ProxyProgram.run(proxy, Logs.install(err, systemd.stderrReader()), systemd);
             case Outcome.Dev dev -> DevCluster.run(dev, out, err);
-            case Outcome.Run(var config, var notes, var ignoredDataDir) -> {
+            case Outcome.Run(var config, var notes, var ignoredDirectories) -> {
                 Logs.bufferUntilInstalled();
                 bootstrapPermission =
-                        BootstrapGuard.of(ignoredDataDir, environment).check(config);
+                        BootstrapGuard.of(ignoredDirectories, environment).check(config);
                 try (var sockets = new ClientSockets(config)) {
                     // First of all, because each refused connection lengthens a client's backoff. A start that
                     // will be refused must not take the port from the process that has the data.

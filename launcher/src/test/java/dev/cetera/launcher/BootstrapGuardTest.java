@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.config.CommandLine;
 import dev.cetera.config.Config;
+import dev.cetera.config.IgnoredDirectory;
 import dev.cetera.node.join.BootstrapPermission;
 import dev.cetera.testkit.LoopbackPorts;
 import java.io.IOException;
@@ -46,11 +47,11 @@ final class BootstrapGuardTest {
     /// Reads the arguments as the program does.
     private static BootstrapPermission check(Map<String, String> environment, String... flags) {
         var run = (CommandLine.Outcome.Run) CommandLine.read(List.of(flags), environment);
-        return BootstrapGuard.of(run.ignoredDataDir(), environment).check(run.config());
+        return BootstrapGuard.of(run.ignoredDirectories(), environment).check(run.config());
     }
 
     private BootstrapPermission checkService(String... flags) {
-        return new BootstrapGuard("", true, false, root).check(config(flags));
+        return new BootstrapGuard(List.of(), true, false, root).check(config(flags));
     }
 
     @ParameterizedTest
@@ -89,8 +90,65 @@ final class BootstrapGuardTest {
 
         assertThat(refusal(check(variable, "--name=" + root.resolve("a")))).contains("a.etcd holds a member");
         assertThat(check(variable, "--name=" + root.resolve("b"))).isEqualTo(ALLOWED);
-        assertThat(((CommandLine.Outcome.Run) CommandLine.read(List.of(), variable)).ignoredDataDir())
-                .isEqualTo("default.etcd");
+        assertThat(((CommandLine.Outcome.Run) CommandLine.read(List.of(), variable)).ignoredDirectories())
+                .extracting(IgnoredDirectory::path)
+                .contains("default.etcd");
+    }
+
+    /// Returns `--config-file` for a file that selects a new directory by the member's name.
+    private String fileFlag(String settings) throws IOException {
+        return "--config-file=" + write("etcd.yml", "name: " + root.resolve("new") + "\n" + settings);
+    }
+
+    @Test
+    void aMemberThatTheFileOfTheFlagHidesPreventsABootstrapUnlessTheFileHasADirectory() throws IOException {
+        var data = root.resolve("a.etcd").toString();
+        var flags = List.of("--data-dir=" + data, "--name=" + root.resolve("a"), "--wal-dir=" + data + "/member/wal");
+        for (var flag : flags) {
+            assertThat(check(Map.of(), fileFlag(""), flag)).isEqualTo(ALLOWED);
+        }
+
+        write("a.etcd/member/wal/0.wal", "");
+
+        for (var flag : flags) {
+            assertThat(refusal(check(Map.of(), fileFlag(""), flag)))
+                    .contains(REFUSAL, data, flag.substring(0, flag.indexOf('=')) + " is ignored", "set data-dir in ");
+            assertThat(check(Map.of(), fileFlag("data-dir: " + root.resolve(OWN_DIR)), flag))
+                    .isEqualTo(ALLOWED);
+            assertThat(check(Map.of(), fileFlag("initial-cluster-state: existing"), flag))
+                    .isEqualTo(ALLOWED);
+        }
+        assertThat(refusal(check(Map.of("ETCD_DATA_DIR", data), fileFlag("")))).contains("ETCD_DATA_DIR is ignored");
+        assertThat(((CommandLine.Outcome.Run) CommandLine.read(List.of(fileFlag("")), Map.of())).ignoredDirectories())
+                .isEmpty();
+        write("new.etcd/member/wal/0.wal", "");
+        assertThat(check(Map.of(), fileFlag(""), flags.getFirst())).isEqualTo(ALLOWED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"data_dir", "dataDir", "data-dri", "data-directory", "ETCD_DATA_DIR", "member:\n  data-dir"})
+    void aMemberThatAMisspelledKeyNamesPreventsABootstrap(String key) throws IOException {
+        var setting = key + ": " + root.resolve("data") + "\n";
+        assertThat(check(Map.of(), fileFlag(setting))).isEqualTo(ALLOWED);
+
+        write("data/member/snap/db", "");
+
+        assertThat(refusal(check(Map.of(), fileFlag(setting)))).contains("data holds a member", "misspelled");
+        assertThat(check(Map.of(), fileFlag(setting + "data-dir: " + root.resolve(OWN_DIR))))
+                .isEqualTo(ALLOWED);
+        assertThat(check(Map.of(), fileFlag("backup-dir: " + root.resolve("data"))))
+                .isEqualTo(ALLOWED);
+    }
+
+    @Test
+    void aMemberThatAMisspelledVariableNamesPreventsABootstrap() throws IOException {
+        write("data/member/snap/db", "");
+        var variable = Map.of("ETCD_DATADIR", root.resolve("data").toString());
+
+        assertThat(refusal(check(variable, "--name=" + root.resolve("new"))))
+                .contains("ETCD_DATADIR", "set --data-dir");
+        assertThat(check(variable, "--data-dir=" + root.resolve(OWN_DIR))).isEqualTo(ALLOWED);
     }
 
     @Test
@@ -135,7 +193,8 @@ final class BootstrapGuardTest {
         write(file, "");
 
         assertThat(refusal(checkService())).contains(REFUSAL, "CETERA_CHECK_HOST=false");
-        assertThat(new BootstrapGuard("", false, false, root).check(config())).isEqualTo(ALLOWED);
+        assertThat(new BootstrapGuard(List.of(), false, false, root).check(config()))
+                .isEqualTo(ALLOWED);
         assertThat(checkService("--initial-cluster-state=existing")).isEqualTo(ALLOWED);
         assertThat(checkService("--autopilot", "--join=http://127.0.0.1:1")).isEqualTo(ALLOWED);
         write(OWN_DIR + "/member/wal/0.wal", "");

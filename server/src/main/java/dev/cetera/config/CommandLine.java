@@ -15,8 +15,8 @@ public final class CommandLine {
         /// Run a member.
         ///
         /// @param notes lines to log once logging is set up
-        /// @param ignoredDataDir the data directory that the file of `ETCD_CONFIG_FILE` has replaced, or empty
-        record Run(Config config, List<Note> notes, String ignoredDataDir) implements Outcome {}
+        /// @param ignoredDirectories those in which a member prevents a bootstrap
+        record Run(Config config, List<Note> notes, List<IgnoredDirectory> ignoredDirectories) implements Outcome {}
 
         /// Check the files that the settings name, and exit: `--check-config`.
         record Check(Config config, List<Note> notes) implements Outcome {}
@@ -67,7 +67,7 @@ public final class CommandLine {
             var config = Config.of(reader.read(args, environment));
             return reader.isCheckOnly()
                     ? new Outcome.Check(config, reader.notes())
-                    : new Outcome.Run(config, reader.notes(), reader.ignoredDataDir());
+                    : new Outcome.Run(config, reader.notes(), reader.suspectDirectories());
         } catch (FlagReader.VersionRequested e) {
             return new Outcome.Print(version(e.release), "");
         } catch (Flags.HelpRequested _) {

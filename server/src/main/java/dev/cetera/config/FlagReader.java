@@ -74,9 +74,10 @@ final class FlagReader {
     private Flags flags = new Flags(ServerFlags.all());
     private final List<Note> notes = new ArrayList<>();
     private final IgnoredDemands ignoredDemands = new IgnoredDemands();
+    private final IgnoredDirectories ignoredDirectories = new IgnoredDirectories();
     private boolean fromFile;
     private boolean isCheckOnly;
-    private String ignoredDataDir = "";
+    private List<IgnoredDirectory> suspectDirectories = List.of();
 
     /// `--version` was among the arguments.
     static final class VersionRequested extends Exception {
@@ -104,19 +105,21 @@ final class FlagReader {
             throw new VersionRequested(versionToPrint(file, environment));
         }
         isCheckOnly = flags.get(MemberSetting.CHECK_CONFIG);
+        boolean isFileOfVariable =
+                !file.isEmpty() && flags.get(MemberSetting.CONFIG_FILE).isEmpty();
         if (file.isEmpty()) {
             readEnvironment(environment);
         } else {
             var replaced = replacedBy(file, environment);
-            if (flags.get(MemberSetting.CONFIG_FILE).isEmpty()) {
-                ignoredDataDir = requestedDataDir(environment);
-            }
+            ignoredDirectories.addReplaced(file, flags, environment, isFileOfVariable);
             readFileAndRelease(file, environment);
             if (!replaced.isEmpty()) {
                 var text = file + " replaces all flags and variables, ignoring " + String.join(", ", replaced);
                 notes.add(new Note(Level.WARNING, "etcdmain", text));
             }
         }
+        unknownVariables(environment).forEach(ignoredDirectories::addUnknownVariable);
+        suspectDirectories = selectSuspectDirectories(file, isFileOfVariable);
         if (!flags.isSet(MemberSetting.INITIAL_CLUSTER_RELEASE) && isUnderDropIn(environment)) {
             flags.putDefault(MemberSetting.INITIAL_CLUSTER_RELEASE.name(), Releases.OLDEST.shortText());
         }
@@ -127,11 +130,28 @@ final class FlagReader {
         return flags;
     }
 
-    private void checkCertificateDemands(Map<String, String> environment) throws ConflictException {
+    /// An explicit data directory is the operator's choice, unless it comes from `ETCD_CONFIG_FILE`: that variable may
+    /// be left from another installation.
+    private List<IgnoredDirectory> selectSuspectDirectories(String file, boolean isFileOfVariable) {
+        if (isFileOfVariable) {
+            return ignoredDirectories.withRemedy("unset ETCD_CONFIG_FILE or correct its file, or for a new cluster set"
+                    + " data-dir in the file and pass it as --config-file");
+        }
+        return flags.get(MemberSetting.DATA_DIR).isEmpty()
+                ? ignoredDirectories.withRemedy("set " + (file.isEmpty() ? "--data-dir" : "data-dir in " + file)
+                        + " to that member's data directory, or for a new cluster to another")
+                : List.of();
+    }
+
+    private Map<String, String> unknownVariables(Map<String, String> environment) {
         var unknownVariables = new TreeMap<>(environment);
         unknownVariables.keySet().removeIf(variable -> !variable.startsWith(FlagSpec.VARIABLE_PREFIX));
         flags.specs().forEach(spec -> unknownVariables.remove(spec.environmentVariable()));
-        unknownVariables.forEach(ignoredDemands::addUnknownVariable);
+        return unknownVariables;
+    }
+
+    private void checkCertificateDemands(Map<String, String> environment) throws ConflictException {
+        unknownVariables(environment).forEach(ignoredDemands::addUnknownVariable);
         var settings = Settings.of(flags);
         UnaryOperator<String> spelling = fromFile ? ConfigFile::keyOf : name -> "--" + name;
         ignoredDemands.check(settings, spelling);
@@ -150,14 +170,6 @@ final class FlagReader {
     /// Returns the value of a flag or else of its variable; empty if there is none.
     private String requested(Setting<String> setting, Map<String, String> environment) {
         return flags.isSet(setting) ? flags.get(setting) : variable(setting, environment);
-    }
-
-    private String requestedDataDir(Map<String, String> environment) {
-        var dataDir = requested(MemberSetting.DATA_DIR, environment);
-        var name = requested(MemberSetting.NAME, environment);
-        return dataDir.isEmpty()
-                ? FlagValidator.defaultDataDir(name.isEmpty() ? flags.get(MemberSetting.NAME) : name)
-                : dataDir;
     }
 
     private String variable(Setting<String> setting, Map<String, String> environment) {
@@ -189,10 +201,9 @@ final class FlagReader {
         return List.copyOf(notes);
     }
 
-    /// Returns the data directory of the flags or variables that the file of `ETCD_CONFIG_FILE` has replaced, or an
-    /// empty string.
-    String ignoredDataDir() {
-        return ignoredDataDir;
+    /// Returns the ignored directories in which a member would prevent a bootstrap.
+    List<IgnoredDirectory> suspectDirectories() {
+        return suspectDirectories;
     }
 
     private static String message(Exception e) {
@@ -245,7 +256,10 @@ final class FlagReader {
                         + " (EnvironmentFile= in a systemd unit) and omit --config-file");
             }
             var warnings = ConfigFile.read(text, flags);
-            YamlDocument.forEachScalar(text, (keys, value) -> ignoredDemands.addKey(path, keys, value));
+            YamlDocument.forEachScalar(text, (keys, value) -> {
+                ignoredDemands.addKey(path, keys, value);
+                ignoredDirectories.addKey(path, keys, value);
+            });
             if (warnings.unquotedRetention()) {
                 notes.add(new Note(
                         Level.WARNING,
