@@ -150,6 +150,25 @@ class ChartOperationsInteropTest {
         assertThat(ctl("get key --consistency=s")).isEqualTo("key\nvalue");
     }
 
+    @Test
+    void forceConflictsCompletesAScaleDownAfterKubectlScale() throws Exception {
+        createNamespace("cetera-s");
+        helm("install RELEASE CHART --set=replicaCount=2,allowOpenAccess=true" + WAIT_FLAGS)
+                .result();
+        var scale = "/apis/apps/v1/namespaces/" + release + "/statefulsets/" + release + "/scale?fieldManager=kubectl";
+        for (int replicas : List.of(3, 2)) {
+            assertThat(controlPlane.send("PATCH", scale, "{\"spec\": {\"replicas\": " + replicas + "}}"))
+                    .isPresent();
+        }
+
+        var scaleDown = "upgrade RELEASE CHART --reuse-values --set=replicaCount=1" + WAIT_FLAGS;
+        assertThat(helmError(scaleDown)).contains("conflict", ".spec.replicas");
+        helm(scaleDown + " --force-conflicts").result();
+
+        assertThat(memberIds(1)).hasSize(1);
+        await("the end of the second pod", TIMEOUT, () -> !names("pods").contains(pod(1)));
+    }
+
     /// Runs a rolling update while a client writes. Checks that writes succeed after each pod's start, and that every
     /// acknowledged key is stored.
     private void runUnderWrites(String helmLine) throws Exception {
