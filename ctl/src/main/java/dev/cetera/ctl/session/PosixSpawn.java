@@ -27,6 +27,7 @@ final class PosixSpawn {
     private static final int SIG_DFL = 0;
     private static final int ENOEXEC = 8;
     private static final int O_RDONLY = 0;
+    private static final int NO_PIPE = -1;
     private static final int WNOHANG = 1;
     private static final int WEXITED = 4;
     private static final int WNOWAIT = 0x0100_0000;
@@ -35,6 +36,7 @@ final class PosixSpawn {
     private static final int PR_SET_CHILD_SUBREAPER = 36;
     private static final int POSIX_SPAWN_SETSIGDEF = 4;
     private static final int POSIX_SPAWN_SETSIGMASK = 8;
+    private static final int POSIX_SPAWN_SETSID = 0x80;
 
     /// More than the size of any of the opaque structures and messages.
     private static final int STRUCT_BYTES = 1024;
@@ -67,12 +69,54 @@ final class PosixSpawn {
     /// @throws IOException with Go's message
     static int start(String file, List<String> command, List<String> environment, Set<Integer> descriptors)
             throws IOException {
+        return start(file, command, environment, descriptors, NO_PIPE);
+    }
+
+    /// A process, and the descriptor that writes to its standard input.
+    record Piped(int pid, int input) {}
+
+    /// Starts a process without variables in a session of its own, which the signals for this process's group and
+    /// terminal do not reach. No later child inherits its input.
+    static Piped startDetached(List<String> command) throws IOException {
+        try (var arena = Arena.ofConfined()) {
+            var ends = arena.allocate(JAVA_INT, 2);
+            if ((int) call("pipe", ends.address()) != 0) {
+                throw new IOException("pipe: too many open files");
+            }
+            int readEnd = ends.getAtIndex(JAVA_INT, 0);
+            int writeEnd = ends.getAtIndex(JAVA_INT, 1);
+            try {
+                return new Piped(start(command.getFirst(), command, List.of(), Set.of(), readEnd), writeEnd);
+            } catch (IOException e) {
+                close(writeEnd);
+                throw e;
+            } finally {
+                close(readEnd);
+            }
+        }
+    }
+
+    /// Writes ASCII text to a pipe, unless its reader has ended.
+    static void write(int pipe, String text) {
+        try (var arena = Arena.ofConfined()) {
+            call("write", pipe, string(arena, text), text.length());
+        }
+    }
+
+    static void close(int descriptor) {
+        call("close", descriptor);
+    }
+
+    /// @param pipe the standard input of a detached process, or [#NO_PIPE]
+    private static int start(
+            String file, List<String> command, List<String> environment, Set<Integer> descriptors, int pipe)
+            throws IOException {
         try (var arena = Arena.ofConfined()) {
             // If the caller has left SIGCHLD ignored, the kernel would discard the exit status.
             call("signal", SIGCHLD, SIG_DFL);
             var pid = arena.allocate(JAVA_INT);
-            long actions = fileActions(arena, descriptors);
-            long attributes = signalAttributes(arena);
+            long actions = fileActions(arena, descriptors, pipe);
+            long attributes = signalAttributes(arena, pipe == NO_PIPE ? 0 : POSIX_SPAWN_SETSID);
             long argv = strings(arena, command);
             long envp = strings(arena, environment);
             int error = (int) call("posix_spawn", pid.address(), string(arena, file), actions, attributes, argv, envp);
@@ -82,7 +126,7 @@ final class PosixSpawn {
                 // A script without an interpreter line, which execvp(3) would run too.
                 var shellCommand = new ArrayList<>(List.of("/bin/sh", file));
                 shellCommand.addAll(command.subList(1, command.size()));
-                return start("/bin/sh", shellCommand, environment, descriptors);
+                return start("/bin/sh", shellCommand, environment, descriptors, pipe);
             }
             if (error != 0) {
                 throw new IOException("fork/exec " + file + ": " + message("strerror", error));
@@ -91,10 +135,14 @@ final class PosixSpawn {
         }
     }
 
-    private static long fileActions(Arena arena, Set<Integer> inherited) {
+    private static long fileActions(Arena arena, Set<Integer> inherited, int pipe) {
         long actions = struct(arena);
         call("posix_spawn_file_actions_init", actions);
-        call("posix_spawn_file_actions_addopen", actions, 0, string(arena, "/dev/null"), O_RDONLY);
+        if (pipe == NO_PIPE) {
+            call("posix_spawn_file_actions_addopen", actions, 0, string(arena, "/dev/null"), O_RDONLY);
+        } else {
+            call("posix_spawn_file_actions_adddup2", actions, pipe, 0);
+        }
         // The JVM opens its files and sockets without O_CLOEXEC.
         int highest = 0;
         for (var name : Objects.requireNonNullElse(new File("/proc/self/fd").list(), new String[0])) {
@@ -109,7 +157,7 @@ final class PosixSpawn {
     }
 
     /// As in Go, no signal is blocked, and only SIGHUP and SIGINT stay ignored.
-    private static long signalAttributes(Arena arena) {
+    private static long signalAttributes(Arena arena, int flags) {
         long attributes = struct(arena);
         long signals = struct(arena);
         call("posix_spawnattr_init", attributes);
@@ -119,7 +167,7 @@ final class PosixSpawn {
         call("sigdelset", signals, SIGHUP);
         call("sigdelset", signals, SIGINT);
         call("posix_spawnattr_setsigdefault", attributes, signals);
-        call("posix_spawnattr_setflags", attributes, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
+        call("posix_spawnattr_setflags", attributes, flags | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
         return attributes;
     }
 

@@ -1,8 +1,11 @@
 package dev.cetera.ctl.session;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -12,12 +15,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// A command and its descendants, which can be ended together. Confined to one thread.
 ///
 /// A process group of its own would cost the command its terminal, and a descendant could leave it. Instead this
 /// process adopts the orphans, on Linux. So the tree is all below this process, except the children that it had before,
-/// such as that of a shell's `> >(tee log)`.
+/// such as that of a shell's `> >(tee log)`. There, a [Watchdog] also ends the tree if this process is killed.
 public final class ProcessTree implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
@@ -29,11 +34,13 @@ public final class ProcessTree implements AutoCloseable {
 
     private final Set<ProcessHandle> unrelated;
     private final Exec.Child command;
+    private final @Nullable Watchdog watchdog;
 
     /// The processes that were last seen, parents first.
     private Set<ProcessHandle> members;
 
-    private ProcessTree(Set<ProcessHandle> unrelated, Exec.Child command) {
+    private ProcessTree(Set<ProcessHandle> unrelated, Exec.Child command, @Nullable Watchdog watchdog) {
+        this.watchdog = watchdog;
         this.unrelated = unrelated;
         this.command = command;
         this.members = ProcessHandle.of(command.pid()).map(Set::of).orElse(Set.of());
@@ -49,13 +56,20 @@ public final class ProcessTree implements AutoCloseable {
     }
 
     /// Starts a command as [Exec#start] does.
-    public static ProcessTree start(List<String> command, Map<String, String> extraEnvironment) throws IOException {
+    ///
+    /// @param uniqueVariable the name of an extra variable whose value no other process has
+    public static ProcessTree start(List<String> command, Map<String, String> extraEnvironment, String uniqueVariable)
+            throws IOException {
+        var watchdog = canAdopt() ? new Watchdog(uniqueVariable + "=" + extraEnvironment.get(uniqueVariable)) : null;
         var unrelated = ProcessHandle.current().children().collect(Collectors.toSet());
         adoptOrphans(true);
         try {
-            return new ProcessTree(unrelated, Exec.start(command, extraEnvironment));
+            return new ProcessTree(unrelated, Exec.start(command, extraEnvironment), watchdog);
         } catch (IOException e) {
             adoptOrphans(false);
+            if (watchdog != null) {
+                watchdog.dismiss();
+            }
             throw e;
         }
     }
@@ -70,6 +84,29 @@ public final class ProcessTree implements AutoCloseable {
         if (canAdopt()) {
             PosixSpawn.reapChildrenExcept(command.pid());
         }
+        if (watchdog != null) {
+            watchdog.watch(roots());
+        }
+    }
+
+    /// Returns the IDs of the command and the adopted orphans. The kernel gives the orphans to the first thread, whose
+    /// list costs far less than one of all processes.
+    private Set<Long> roots() {
+        var adoptedChildren =
+                Path.of("/proc/self/task/" + ProcessHandle.current().pid() + "/children");
+        var roots = new HashSet<Long>();
+        try {
+            Stream.of(Files.readString(adoptedChildren).split(" "))
+                    .filter(pid -> !pid.isBlank())
+                    .forEach(pid -> roots.add(Long.valueOf(pid)));
+        } catch (IOException _) {
+            // This kernel has no such list, so the watchdog finds orphans only by their variable.
+        }
+        unrelated.forEach(process -> roots.remove(process.pid()));
+        if (!command.outcome().isDone()) {
+            roots.add(command.pid());
+        }
+        return roots;
     }
 
     /// Waits for the command's end, and returns empty at the timeout. Orphans that have ended are zombies until the
@@ -124,9 +161,14 @@ public final class ProcessTree implements AutoCloseable {
         }
     }
 
-    /// Leaves the remaining processes running.
+    /// Leaves the remaining processes running if the command has ended.
     @Override
     public void close() {
         adoptOrphans(false);
+        if (watchdog != null && command.outcome().isDone()) {
+            watchdog.dismiss();
+        } else if (watchdog != null) {
+            watchdog.trigger();
+        }
     }
 }

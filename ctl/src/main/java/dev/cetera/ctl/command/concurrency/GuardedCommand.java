@@ -20,6 +20,9 @@ import java.util.concurrent.CompletableFuture;
 /// @param ttl the requested TTL; members may have granted more
 /// @param lost completes with the cause if the lock is lost
 record GuardedCommand(Session session, Duration ttl, CompletableFuture<String> lost) {
+    /// The variable with the lock's key, which includes the ID of its lease.
+    static final String KEY_VARIABLE = "ETCD_LOCK_KEY";
+
     private static final Duration MAX_ENDING_TIME = Duration.ofSeconds(5);
 
     /// The most by which [Session#remaining] ends before the lease.
@@ -35,7 +38,7 @@ record GuardedCommand(Session session, Duration ttl, CompletableFuture<String> l
         if (!timeLeft(notice).isPositive()) {
             throw failure("the command was not started");
         }
-        try (var processes = ProcessTree.start(command, environment)) {
+        try (var processes = ProcessTree.start(command, environment, KEY_VARIABLE)) {
             for (var left = timeLeft(notice); left.isPositive(); left = timeLeft(notice)) {
                 var outcome = processes.await(Collections.min(List.of(left, POLL_INTERVAL)));
                 // This process may have been paused while the command went on.

@@ -57,8 +57,8 @@ public final class LockCommand {
 
     private static void exec(Session session, Mutex.Held lock, GuardedCommand guard, List<String> command)
             throws CommandException, IOException, InterruptedException {
-        var environment =
-                Map.of("ETCD_LOCK_KEY", lock.key().string(), "ETCD_LOCK_REV", String.valueOf(lock.revision()));
+        var environment = Map.of(
+                GuardedCommand.KEY_VARIABLE, lock.key().string(), "ETCD_LOCK_REV", String.valueOf(lock.revision()));
         // Defer signals while the child runs, so that it does not outlive the lock. They are not deferred for the
         // unlock, which can block for the lease's TTL if no member responds.
         var outcome = InterruptibleWait.uninterruptibly(() -> guard.run(command, environment));

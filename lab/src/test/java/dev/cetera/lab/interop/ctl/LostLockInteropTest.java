@@ -20,6 +20,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -141,6 +142,53 @@ class LostLockInteropTest {
         assertThat(file("cleaned")).exists();
         assertThat(command.isAlive()).isFalse();
         assertThat(bystander.info().command()).as("not even a zombie").isPresent();
+    }
+
+    /// An orphan is a zombie until its new parent reaps it, which the first process of a container may never do.
+    private static void awaitEnd(ProcessHandle... processes) {
+        await(
+                "all have ended",
+                () -> Stream.of(processes)
+                        .allMatch(process -> process.info().command().isEmpty()));
+    }
+
+    @Test
+    void aKilledLockTakesTheCommandAndItsDescendantsWithItButNoOtherChildOfTheCallingShell() throws Exception {
+        // `lock` reaps the brief orphan, and lists the other in the same step. The second one shows that it is done.
+        var lock =
+                start(cluster.members(), "sleep 600 & echo $! >bystander; exec $CTL lock --ttl 600 killed sh job", """
+                (env -i setsid sleep 600 & echo $! >orphan)
+                for step in 1 2; do
+                    (sleep 0.1 & echo $! >brief)
+                    while test -e /proc/$(cat brief); do sleep 0.05; done
+                done
+                env -i sh -c 'trap "" TERM; sleep 600 & echo $! >grandchild; wait' &
+                echo $$ >command
+                wait
+                """);
+        var bystander = awaitProcess("bystander");
+        var command = awaitProcess("command");
+        var grandchild = awaitProcess("grandchild");
+        var orphan = awaitProcess("orphan");
+
+        lock.destroyForcibly();
+
+        awaitEnd(command, grandchild, orphan);
+        assertThat(bystander.info().command()).as("not even a zombie").isPresent();
+    }
+
+    @Test
+    void aDescendantInAnotherGroupEndsWhenTheGroupOfTheLockIsKilled() throws Exception {
+        var _ = start(
+                cluster.members(),
+                "exec setsid sh -c 'echo $$ >group; exec $CTL lock --ttl 600 group sh job'",
+                "setsid sh -c 'echo $$ >detached; exec sleep 600' & wait");
+        var detached = awaitProcess("detached");
+
+        var kill = new ProcessBuilder("bash", "-c", "kill -KILL -- -" + awaitPid("group")).start();
+
+        assertThat(kill.waitFor()).isZero();
+        awaitEnd(detached);
     }
 
     @ParameterizedTest
