@@ -16,6 +16,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLHandshakeException;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -82,6 +83,19 @@ record S3Bucket(S3Client client, String name) {
                 }
             }
             throw e;
+        }
+    }
+
+    /// Fails unless a successful response has what S3 always sends. A login page or a proxy's error page can have
+    /// status 200 too.
+    ///
+    /// @param name of the header or element, for the message
+    void require(String key, String name, @Nullable Object value) throws StoreException {
+        if (value == null) {
+            throw new StoreException(
+                    url(key) + ": the response has no " + name + ", so it is not from an S3 store; check the endpoint"
+                            + " and the proxy",
+                    false);
         }
     }
 

@@ -4,6 +4,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
+import java.net.HttpURLConnection;
 import java.util.Objects;
 import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
@@ -60,6 +61,14 @@ final class S3Download extends InputStream {
                     0,
                     s3 -> s3.getObject(get ->
                             get.bucket(bucket.name()).key(key).ifMatch(eTag).range("bytes=" + position + "-")));
+            int status = body.response().sdkHttpResponse().statusCode();
+            if (status != HttpURLConnection.HTTP_PARTIAL) {
+                body.abort();
+                throw new StoreException(
+                        bucket.url(key) + ": cannot continue at byte " + position + ": the response has status "
+                                + status + ", expected 206",
+                        true);
+            }
         }
         return -1;
     }

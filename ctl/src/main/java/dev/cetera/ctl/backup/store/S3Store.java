@@ -62,6 +62,10 @@ final class S3Store implements ObjectStore {
         var names = new ArrayList<String>();
         while (true) {
             var page = bucket.call(directory, 0, s3 -> s3.listObjectsV2(request.build()));
+            // A recorder would take an empty listing for the loss of its log, and discard its spool.
+            if (page.name() == null && !page.hasContents()) {
+                bucket.require(directory, "listing", page.isTruncated());
+            }
             page.contents().forEach(object -> names.add(object.key().substring(directory.length())));
             if (!Boolean.TRUE.equals(page.isTruncated())) {
                 names.sort(null);
@@ -79,49 +83,58 @@ final class S3Store implements ObjectStore {
     @Override
     public byte[] readStart(String name, int length) throws IOException {
         var key = directory + name;
-        var bytes = bucket.call(key, 0, s3 -> {
+        var object = bucket.call(key, 0, s3 -> {
             try {
-                return s3.getObjectAsBytes(
-                                get -> get.bucket(bucket.name()).key(key).range("bytes=0-" + (length - 1)))
-                        .asByteArray();
+                return Optional.of(s3.getObjectAsBytes(
+                        get -> get.bucket(bucket.name()).key(key).range("bytes=0-" + (length - 1))));
             } catch (S3Exception e) {
                 if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
-                    return new byte[0];
+                    return Optional.<ResponseBytes<GetObjectResponse>>empty();
                 }
                 throw e;
             }
         });
+        if (object.isEmpty()) {
+            return new byte[0];
+        }
+        bucket.require(key, "ETag", object.get().response().eTag());
+        var bytes = object.get().asByteArray();
         return Arrays.copyOf(bytes, Math.min(length, bytes.length));
     }
 
     @Override
     public boolean create(String name, Source source) throws IOException {
+        record Reply(int status, @Nullable String eTag) {}
         var key = directory + name;
         var md5 = S3Bucket.md5(source);
-        int status = bucket.upload(key, source.size(), s3 -> {
+        var reply = bucket.upload(key, source.size(), s3 -> {
             try {
-                var _ = s3.putObject(
+                var response = s3.putObject(
                         put -> put.bucket(bucket.name())
                                 .key(key)
                                 .ifNoneMatch("*")
                                 .contentMD5(md5),
                         S3Bucket.body(source));
-                return HttpURLConnection.HTTP_OK;
+                return new Reply(HttpURLConnection.HTTP_OK, response.eTag());
             } catch (S3Exception e) {
                 if (e.statusCode() == HttpURLConnection.HTTP_PRECON_FAILED
                         || e.statusCode() == HttpURLConnection.HTTP_NOT_IMPLEMENTED) {
-                    return e.statusCode();
+                    return new Reply(e.statusCode(), null);
                 }
                 throw e;
             }
         });
-        if (status == HttpURLConnection.HTTP_NOT_IMPLEMENTED) {
+        if (reply.status == HttpURLConnection.HTTP_NOT_IMPLEMENTED) {
             throw new StoreException(
                     location() + " does not implement conditional writes (If-None-Match), without which"
                             + " two recorders could overwrite each other's log; it can take only 'snapshot save'",
                     false);
         }
-        return status == HttpURLConnection.HTTP_OK;
+        if (reply.status == HttpURLConnection.HTTP_PRECON_FAILED) {
+            return false;
+        }
+        bucket.require(key, "ETag", reply.eTag);
+        return true;
     }
 
     @Override

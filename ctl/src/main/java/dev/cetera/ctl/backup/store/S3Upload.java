@@ -56,22 +56,24 @@ final class S3Upload extends OutputStream {
         if (uploadId == null) {
             var source = ObjectStore.Source.of(part, length);
             var md5 = S3Bucket.md5(source);
-            var _ = bucket.upload(
+            var response = bucket.upload(
                     key,
                     length,
                     s3 -> s3.putObject(
                             put -> put.bucket(bucket.name()).key(key).contentMD5(md5), S3Bucket.body(source)));
+            bucket.require(key, "ETag", response.eTag());
             return;
         }
         uploadPart();
         // Joining the parts can take minutes, so this request gets the time of one part.
-        var _ = bucket.call(
+        var response = bucket.call(
                 key,
                 part.length,
                 s3 -> s3.completeMultipartUpload(request -> request.bucket(bucket.name())
                         .key(key)
                         .uploadId(uploadId)
                         .multipartUpload(upload -> upload.parts(parts))));
+        bucket.require(key, "ETag", response.eTag());
         uploadId = null;
     }
 
@@ -100,6 +102,7 @@ final class S3Upload extends OutputStream {
                             s3 -> s3.createMultipartUpload(
                                     start -> start.bucket(bucket.name()).key(key)))
                     .uploadId();
+            bucket.require(key, "UploadId", uploadId);
         }
         int partNumber = parts.size() + 1;
         var source = ObjectStore.Source.of(part, length);
@@ -114,6 +117,7 @@ final class S3Upload extends OutputStream {
                                 .partNumber(partNumber)
                                 .contentMD5(md5),
                         S3Bucket.body(source)));
+        bucket.require(key, "ETag", response.eTag());
         parts.add(CompletedPart.builder()
                 .partNumber(partNumber)
                 .eTag(response.eTag())

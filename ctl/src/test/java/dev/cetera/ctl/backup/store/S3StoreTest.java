@@ -20,6 +20,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -27,6 +28,12 @@ import org.junit.jupiter.api.Test;
 final class S3StoreTest {
     /// A response whose connection breaks if `length` exceeds its body.
     private record Response(int status, String body, int length) {}
+
+    /// The only body that is sent without an `ETag`.
+    private static final String WEB_PAGE = "<html><body>Please log in</body></html>";
+
+    private static final String UPLOAD_STARTED =
+            "<InitiateMultipartUploadResult><UploadId>u</UploadId></InitiateMultipartUploadResult>";
 
     private final Queue<Response> responses = new ConcurrentLinkedQueue<>();
     private final List<String> requests = new CopyOnWriteArrayList<>();
@@ -67,7 +74,9 @@ final class S3StoreTest {
             }
             requests.add(line.toString());
             var response = responses.remove();
-            exchange.getResponseHeaders().set("ETag", "v1");
+            if (!response.body.equals(WEB_PAGE)) {
+                exchange.getResponseHeaders().set("ETag", "v1");
+            }
             if (response.status == 301) {
                 exchange.getResponseHeaders().set("x-amz-bucket-region", "eu-west-1");
             }
@@ -149,7 +158,7 @@ final class S3StoreTest {
 
     @Test
     void failedWriteAbortsTheMultipartUpload() {
-        reply(200, "<InitiateMultipartUploadResult><UploadId>u</UploadId></InitiateMultipartUploadResult>");
+        reply(200, UPLOAD_STARTED);
         reply(200, "");
         reply(204, "");
         assertThatThrownBy(() -> store.put("x", 0, out -> {
@@ -171,7 +180,7 @@ final class S3StoreTest {
     @Test
     void aRedirectToTheRegionOfTheBucketIsFollowed() throws IOException {
         replyWithError(301, "PermanentRedirect");
-        reply(200, "<ListBucketResult/>");
+        reply(200, "<ListBucketResult><Name>bucket</Name></ListBucketResult>");
 
         assertThat(store.list("", "")).isEmpty();
         assertThat(authorization).contains("/eu-west-1/s3/");
@@ -184,5 +193,48 @@ final class S3StoreTest {
         assertThatThrownBy(() -> store.create("x", ObjectStore.Source.of(new byte[1], 1)))
                 .hasMessageContaining("conditional writes (If-None-Match)")
                 .hasFieldOrPropertyWithValue("temporary", false);
+    }
+
+    @Test
+    void aWebPageIsNoResponseOfAStore() {
+        List<ThrowingCallable> calls = List.of(
+                () -> store.put("x", 1, out -> out.write(1)),
+                () -> store.create("x", ObjectStore.Source.of(new byte[1], 1)),
+                () -> store.list("", ""),
+                () -> store.readStart("x", 1));
+        for (var call : calls) {
+            reply(200, WEB_PAGE);
+            assertThatThrownBy(call).isInstanceOf(StoreException.class).hasMessageContaining("not from an S3 store");
+        }
+    }
+
+    @Test
+    void aMultipartUploadFailsAtAWebPageInAnyStep() throws IOException {
+        var steps = List.of(
+                UPLOAD_STARTED,
+                "",
+                "",
+                "<CompleteMultipartUploadResult><ETag>v1</ETag></CompleteMultipartUploadResult>");
+        ObjectStore.Content twoParts = out -> out.write(new byte[(8 << 20) + 1]);
+        for (int good : List.of(0, 1, 3)) {
+            steps.subList(0, good).forEach(body -> reply(200, body));
+            reply(200, WEB_PAGE);
+            reply(204, "");
+            assertThatThrownBy(() -> store.put("x", 0, twoParts)).hasMessageContaining("not from an S3 store");
+            responses.clear();
+        }
+
+        steps.forEach(body -> reply(200, body));
+        store.put("x", 0, twoParts);
+        assertThat(responses).isEmpty();
+    }
+
+    @Test
+    void aResumedDownloadRefusesAResponseThatIgnoresItsRange() throws IOException {
+        responses.add(new Response(200, "0123", 10));
+        reply(200, "0123456789");
+        try (var in = store.read("x")) {
+            assertThatThrownBy(in::readAllBytes).hasMessageContainingAll("at byte 4", "expected 206");
+        }
     }
 }
