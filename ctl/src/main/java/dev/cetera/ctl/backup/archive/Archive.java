@@ -20,7 +20,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -39,6 +38,7 @@ public final class Archive implements Closeable {
     private final Disk disk;
     private final ObjectStore store;
     private final Encryption encryption;
+    private final Path spoolRoot;
     private final Spool spool;
     private final Uploader uploader;
 
@@ -48,19 +48,19 @@ public final class Archive implements Closeable {
     /// The markers before retention last ran.
     private List<Marker> knownMarkers = List.of();
 
-    private Archive(Disk disk, ObjectStore store, Encryption encryption, Spool spool) {
+    private Archive(Disk disk, ObjectStore store, Encryption encryption, Path spoolRoot, Spool spool) {
         this.disk = disk;
         this.store = store;
         this.encryption = encryption;
+        this.spoolRoot = spoolRoot;
         this.spool = spool;
         this.uploader = new Uploader(store, spool, encryption.isEnabled());
     }
 
     /// Opens a spool for the store below `spoolRoot`, without accessing the store yet.
     public static Archive open(ObjectStore store, Encryption encryption, Disk disk, Path spoolRoot) throws IOException {
-        var digest = SnapshotFile.sha256().digest((store.location() + " " + encryption.isEnabled()).getBytes(UTF_8));
-        var spool = Spool.open(disk, spoolRoot, HexFormat.of().formatHex(digest, 0, Long.BYTES));
-        return new Archive(disk, store, encryption, spool);
+        var spool = Spool.open(disk, spoolRoot, SpoolName.of(store, encryption.isEnabled()));
+        return new Archive(disk, store, encryption, spoolRoot, spool);
     }
 
     public String location() {
@@ -75,9 +75,10 @@ public final class Archive implements Closeable {
     /// trusted until the first upload.
     public Optional<Envelope> resume(Consumer<String> warnings) throws IOException {
         try {
-            uploader.reconcile();
-        } catch (SupersededException _) {
-            uploader.discard();
+            reconcile(warnings);
+            if (adoptSpools(warnings)) {
+                reconcile(warnings);
+            }
         } catch (StoreException e) {
             if (!e.isTemporary() || spool.last().isEmpty()) {
                 throw e;
@@ -85,6 +86,34 @@ public final class Archive implements Closeable {
             warnings.accept(e.getMessage() + "; continuing in the spool");
         }
         return spool.last();
+    }
+
+    private void reconcile(Consumer<String> warnings) throws IOException {
+        try {
+            uploader.reconcile();
+        } catch (SupersededException e) {
+            discardSpool(e, warnings);
+        }
+    }
+
+    /// Takes over what was spooled for this store under another endpoint, and returns whether there was any. Only the
+    /// random ID of an object proves that the store is the same, so other spools stay as they are.
+    private boolean adoptSpools(Consumer<String> warnings) throws IOException {
+        var name = SpoolName.of(store, encryption.isEnabled());
+        boolean adopted = false;
+        for (var directory :
+                disk.list(spoolRoot).stream().filter(name::isOfOtherEndpoint).toList()) {
+            var end = spool.last().isPresent() ? spool.last().get() : lastEnvelope(Envelope.NONE);
+            try (var other = end.id() == 0 ? null : Spool.tryOpen(disk, spoolRoot.resolve(directory))) {
+                if (other != null && other.continues(end)) {
+                    spool.takeOver(other);
+                    warnings.accept("moved the log of " + other.directory() + " to " + spool.directory()
+                            + ", because it continues that in " + location());
+                    adopted = true;
+                }
+            }
+        }
+        return adopted;
     }
 
     /// Returns the envelope of the store's last log object.
@@ -138,7 +167,14 @@ public final class Archive implements Closeable {
         return uploader.uploadNext();
     }
 
-    public void discardSpool() throws IOException {
+    /// Empties the spool, and reports that with its cause.
+    public void discardSpool(SupersededException cause, Consumer<String> warnings) throws IOException {
+        warnings.accept(cause.getMessage()
+                + spool.last()
+                        .map(last -> "; discarding the spool " + spool.directory() + ", which ends at revision "
+                                + last.header().end().revision() + " of chain "
+                                + last.header().chain())
+                        .orElse(""));
         uploader.discard();
     }
 

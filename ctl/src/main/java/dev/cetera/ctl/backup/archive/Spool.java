@@ -10,10 +10,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The log objects that wait for their upload, as durable files with their final names and bytes. The newest uploaded
 /// one stays too: it tells a restarted recorder where the log ends and that it was the active one, even while the
@@ -45,22 +47,31 @@ final class Spool implements Closeable {
     }
 
     /// Opens the first of the directories `NAME-1`, `NAME-2`, ... below `root` that no other recorder has locked.
-    static Spool open(Disk disk, Path root, String name) throws IOException {
+    static Spool open(Disk disk, Path root, SpoolName name) throws IOException {
         for (int number = 1; ; number++) {
-            var directory = root.resolve(name + "-" + number);
+            var directory = root.resolve(name.directory(number));
             DirectoryStore.createDurably(disk, directory);
-            var spool = new Spool(disk, directory, disk.open(directory.resolve(DirectoryStore.LOCK), OpenMode.CREATE));
-            try {
-                if (spool.lock.tryLock(LockKind.FLOCK)) {
-                    spool.load();
-                    return spool;
-                }
-            } catch (IOException e) {
-                spool.close();
-                throw e;
+            var spool = tryOpen(disk, directory);
+            if (spool != null) {
+                return spool;
             }
-            spool.close();
         }
+    }
+
+    /// Opens a directory, or returns null if another recorder has locked it.
+    static @Nullable Spool tryOpen(Disk disk, Path directory) throws IOException {
+        var spool = new Spool(disk, directory, disk.open(directory.resolve(DirectoryStore.LOCK), OpenMode.CREATE));
+        try {
+            if (spool.lock.tryLock(LockKind.FLOCK)) {
+                spool.load();
+                return spool;
+            }
+        } catch (IOException e) {
+            spool.close();
+            throw e;
+        }
+        spool.close();
+        return null;
     }
 
     /// Keeps the objects up to the first that is damaged or does not follow the one before it.
@@ -108,6 +119,27 @@ final class Spool implements Closeable {
             updatePendingBytes();
         }
         return envelope;
+    }
+
+    /// Moves the objects of another spool here, and empties it. Unless this spool is empty, the other must
+    /// [continue][#continues] its last object. The oldest object goes first, so that this still holds after a
+    /// crash.
+    synchronized void takeOver(Spool other) throws IOException {
+        for (var entry : other.entries()) {
+            if (entries.isEmpty()
+                    || entry.envelope.sequence() > entries.getLast().envelope.sequence()) {
+                disk.rename(other.directory.resolve(entry.name.text()), directory.resolve(entry.name.text()));
+                disk.syncDirectory(directory);
+                disk.syncDirectory(other.directory);
+                entries.add(entry);
+            }
+        }
+        updatePendingBytes();
+        other.clear();
+    }
+
+    private synchronized List<Entry> entries() {
+        return List.copyOf(entries);
     }
 
     DiskFile read(Entry entry) throws IOException {

@@ -114,9 +114,8 @@ public final class Recorder {
                 followAnyMember(destination);
                 return;
             } catch (SupersededException e) {
-                settings.warnings().accept(String.valueOf(e.getMessage()));
+                archive.discardSpool(e, settings.warnings());
             }
-            archive.discardSpool();
             standby.backOff();
             lastEnvelope = Optional.empty();
         }

@@ -43,6 +43,11 @@ public interface ObjectStore extends Closeable {
     /// Returns the directory or URL, without a trailing slash.
     String location();
 
+    /// Returns what distinguishes this store from others with the same [#location]; empty for a directory.
+    default String endpoint() {
+        return "";
+    }
+
     /// Returns the sorted names that start with `prefix` and are greater than `startAfter`.
     List<String> list(String prefix, String startAfter) throws IOException;
 

@@ -9,9 +9,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.core.ResponseBytes;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.profiles.ProfileFile;
+import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListMultipartUploadsRequest;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.S3Exception;
@@ -22,12 +26,18 @@ final class S3Store implements ObjectStore {
     private static final Pattern URL = Pattern.compile("s3://([A-Za-z0-9][A-Za-z0-9._-]*)(?:/+(.*?))?/*");
     private static final int RANGE_NOT_SATISFIABLE = 416;
 
+    /// Stands for all of Amazon's endpoints, at which a bucket's name is unique.
+    private static final String AMAZON = "aws";
+
     private final S3Bucket bucket;
 
     /// Empty, or ends with a slash.
     private final String directory;
 
-    private S3Store(S3Bucket bucket, String directory) {
+    private final String endpoint;
+
+    private S3Store(S3Bucket bucket, String directory, String endpoint) {
+        this.endpoint = endpoint;
         this.bucket = bucket;
         this.directory = directory;
     }
@@ -39,8 +49,11 @@ final class S3Store implements ObjectStore {
         }
         var prefix = Objects.requireNonNullElse(matcher.group(2), "");
         try {
-            var client = new S3Settings(environment, ProfileFile.defaultProfileFile()).client();
-            return new S3Store(new S3Bucket(client, matcher.group(1)), prefix.isEmpty() ? "" : prefix + "/");
+            var settings = new S3Settings(environment, ProfileFile.defaultProfileFile());
+            return new S3Store(
+                    new S3Bucket(settings.client(), matcher.group(1)),
+                    prefix.isEmpty() ? "" : prefix + "/",
+                    settings.endpoint().orElse(AMAZON));
         } catch (SdkException e) {
             throw new IllegalArgumentException("AWS settings: " + e.getMessage(), e);
         }
@@ -50,6 +63,11 @@ final class S3Store implements ObjectStore {
     public String location() {
         var url = bucket.url(directory);
         return url.substring(0, url.length() - 1);
+    }
+
+    @Override
+    public String endpoint() {
+        return endpoint;
     }
 
     @Override

@@ -407,4 +407,90 @@ final class ArchiveTest {
         store.ignoresConditions = true;
         assertThatThrownBy(ActiveRecorder::new).hasMessageContaining("ignores conditional writes");
     }
+
+    /// Returns a disk whose spool has the log up to revision 7, of which the store has that up to `uploaded`.
+    private FakeDisk withUnsentLog(long seed, long uploaded) throws IOException {
+        var disk = new FakeDisk(seed);
+        try (var recorder = new ActiveRecorder(store, disk)) {
+            if (uploaded > 0) {
+                recorder.log(uploaded).upload();
+            }
+            recorder.log(5).log(7);
+        }
+        return disk;
+    }
+
+    private void resumeAndUpload(ObjectStore objectStore, Disk disk) throws IOException {
+        try (var recorder = new ActiveRecorder(objectStore, disk)) {
+            recorder.upload();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, 3})
+    void aRecorderForTheSameUrlAtAnotherEndpointLeavesASpoolAlone(long uploaded) throws IOException {
+        var disk = withUnsentLog(1, uploaded);
+        var other = new ModelStore();
+        other.endpoint = "https://b.example";
+        for (int start = 0; start < 2; start++) {
+            try (var recorder = new ActiveRecorder(other, disk)) {
+                recorder.log(2).upload();
+            }
+        }
+        assertThat(log(other)).isEqualTo(LOG.subList(0, 1));
+
+        resumeAndUpload(store, disk);
+
+        assertThat(log(store)).isEqualTo(LOG);
+        assertThat(warnings).isEmpty();
+    }
+
+    @Test
+    void aSpoolWhoseNameLacksTheEndpointIsSent() throws IOException {
+        store.endpoint = "";
+        var disk = withUnsentLog(1, 3);
+        assertThat(disk.list(SPOOL)).as("the name that released commits give").containsExactly("80cf491a1ce18630-1");
+        store.endpoint = "https://a.example";
+
+        resumeAndUpload(store, disk);
+
+        assertThat(log(store)).isEqualTo(LOG);
+        assertThat(warnings).singleElement().asString().startsWith("moved the log of ");
+        store.down = true;
+        try (var recorder = new ActiveRecorder(store, disk)) {
+            assertThat(recorder.revision()).isEqualTo(7);
+        }
+    }
+
+    @Test
+    void aSpoolFollowsItsStoreToAnotherEndpointThroughACrashAtAnyOperation() throws IOException {
+        boolean crashed = true;
+        for (int operation = 1; crashed; operation++) {
+            store.objects.clear();
+            store.endpoint = "https://a.example";
+            var disk = withUnsentLog(operation, 3);
+            store.endpoint = "https://renamed.example";
+            disk.failAt(disk.operations() + operation, Fault.CRASH);
+            try {
+                resumeAndUpload(store, disk);
+                crashed = false;
+            } catch (SimulatedCrash _) {
+                resumeAndUpload(store, disk.crash());
+            }
+            assertThat(log(store)).as("crash at %d", operation).isEqualTo(LOG);
+        }
+    }
+
+    @Test
+    void aDiscardedSpoolIsLogged() throws IOException {
+        var disk = withUnsentLog(1, 3);
+        try (var successor = new ActiveRecorder()) {
+            successor.log(4).upload();
+        }
+
+        resumeAndUpload(store, disk);
+
+        assertThat(log(store)).isEqualTo(LOG.subList(0, 3));
+        assertThat(warnings).singleElement().asString().contains("discarding the spool", "revision 7 of chain 1");
+    }
 }

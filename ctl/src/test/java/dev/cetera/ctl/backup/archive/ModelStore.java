@@ -17,6 +17,7 @@ final class ModelStore implements ObjectStore {
     final TreeMap<String, byte[]> objects = new TreeMap<>();
     int requests;
     int envelopeReads;
+    String endpoint = "https://a.example";
     boolean down;
     boolean ignoresConditions;
 
@@ -48,6 +49,11 @@ final class ModelStore implements ObjectStore {
     @Override
     public String location() {
         return "s3://model";
+    }
+
+    @Override
+    public String endpoint() {
+        return endpoint;
     }
 
     @Override

@@ -237,4 +237,12 @@ final class S3StoreTest {
             assertThatThrownBy(in::readAllBytes).hasMessageContainingAll("at byte 4", "expected 206");
         }
     }
+
+    @Test
+    void theEndpointDistinguishesStoresWithOneUrl() throws IOException {
+        try (var other = open("s3://bucket/a/b/", "http://127.0.0.1:1")) {
+            assertThat(other.location()).isEqualTo(store.location());
+            assertThat(other.endpoint()).isNotEqualTo(store.endpoint());
+        }
+    }
 }
