@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.TreeSet;
@@ -17,10 +18,11 @@ import java.util.stream.Stream;
 ///
 /// @param location the directory or URL, for messages
 /// @param chains oldest first
-public record Catalog(String location, List<Chain> chains, List<Marker> markers) {
+public record Catalog(String location, List<Chain> chains, List<Marker> markers, List<AuthChange> authChanges) {
     public Catalog {
         chains = List.copyOf(chains);
         markers = List.copyOf(markers);
+        authChanges = List.copyOf(authChanges);
     }
 
     /// Returns the catalog as it would be with a further marker.
@@ -28,7 +30,8 @@ public record Catalog(String location, List<Chain> chains, List<Marker> markers)
         return new Catalog(
                 location,
                 chains,
-                Stream.concat(markers.stream(), Stream.of(marker)).toList());
+                Stream.concat(markers.stream(), Stream.of(marker)).toList(),
+                authChanges);
     }
 
     /// Reads a directory.
@@ -39,8 +42,10 @@ public record Catalog(String location, List<Chain> chains, List<Marker> markers)
         var snapshots = new HashMap<Integer, List<BaseSnapshot>>();
         var segments = new HashMap<Integer, List<Segment>>();
         var markers = new ArrayList<Marker>();
+        var authChanges = new ArrayList<AuthChange>();
         for (var name : disk.list(directory)) {
             Marker.parse(name).ifPresent(markers::add);
+            AuthChange.parse(name).ifPresent(authChanges::add);
             var matcher = FileNames.PATTERN.matcher(name);
             if (!matcher.matches()) {
                 continue;
@@ -68,7 +73,7 @@ public record Catalog(String location, List<Chain> chains, List<Marker> markers)
             addNewSegments(disk, directory, number, log);
             chains.add(new Chain(directory.toString(), number, snapshots.getOrDefault(number, List.of()), log));
         }
-        return new Catalog(directory.toString(), chains, markers);
+        return new Catalog(directory.toString(), chains, markers, authChanges);
     }
 
     /// Adds the segments that a running recorder created after the directory was listed.
@@ -95,6 +100,18 @@ public record Catalog(String location, List<Chain> chains, List<Marker> markers)
                     location + (chains.isEmpty() ? " holds no backup" : " holds no complete snapshot to restore from"));
         }
         return restorableChains;
+    }
+
+    /// Returns a message for each change of the auth state that a restore of a revision from a snapshot lacks.
+    public List<String> missingAuthChanges(BaseSnapshot base, long revision) {
+        return authChanges.stream()
+                .filter(change -> change.follows(base) && change.revision() <= revision)
+                .sorted(Comparator.comparing(AuthChange::time))
+                .map(change -> change.describe() + ", which the snapshot of " + base.time() + " lacks; "
+                        + (change.kind() == AuthChange.Kind.ENABLED
+                                ? "the restored cluster admits anyone until 'auth enable'"
+                                : "repeat that in the restored cluster"))
+                .toList();
     }
 
     /// Returns the highest revision that any recorded cluster is known to have reached.

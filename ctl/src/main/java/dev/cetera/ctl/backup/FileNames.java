@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /// The file names in a backup directory. They sort by chain, then by revision. Files with other names, except for
-/// [markers][Marker], are never touched.
+/// [markers][Marker] and [auth changes][AuthChange], are never touched.
 public final class FileNames {
     static final String SEGMENT_IN_PROGRESS = "backup-segment.part";
     static final String SNAPSHOT_IN_PROGRESS = "backup-snapshot.part";

@@ -79,6 +79,15 @@ public final class Retention {
                 store.delete(marker.name());
             }
         }
+        var remainingSnapshots = catalog.chains().stream()
+                .flatMap(chain -> chain.snapshots().stream())
+                .filter(snapshot -> !expired.snapshots.contains(snapshot))
+                .toList();
+        for (var change : catalog.authChanges()) {
+            if (remainingSnapshots.stream().noneMatch(change::follows)) {
+                store.delete(change.name());
+            }
+        }
         return names;
     }
 

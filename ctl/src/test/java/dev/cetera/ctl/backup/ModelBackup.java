@@ -103,6 +103,12 @@ public final class ModelBackup implements Closeable {
         return write(0);
     }
 
+    /// Records a change of the auth state at the current revision.
+    public ModelBackup authChange(AuthChange.Kind kind) throws IOException {
+        new AuthChange(chain(), revision(), Instant.ofEpochSecond(++seconds), kind).addTo(store);
+        return this;
+    }
+
     /// Applies a retention for which every snapshot is old.
     public ModelBackup expire() throws IOException {
         var _ = archive == null ? Retention.apply(disk, store.directory(), CUTOFF, _ -> {}) : archive.expire(CUTOFF);

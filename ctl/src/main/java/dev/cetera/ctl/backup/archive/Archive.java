@@ -1,7 +1,6 @@
 package dev.cetera.ctl.backup.archive;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import dev.cetera.ctl.backup.AuthChange;
 import dev.cetera.ctl.backup.BaseSnapshot;
 import dev.cetera.ctl.backup.Catalog;
 import dev.cetera.ctl.backup.Marker;
@@ -211,6 +210,10 @@ public final class Archive implements Closeable {
         long size = file.size();
         store.put(name.text(), size, encryption.encrypt(FileStreams.input(file, 0, size)::transferTo));
         return name.snapshot();
+    }
+
+    public void add(AuthChange change) throws IOException {
+        change.addTo(store);
     }
 
     public Optional<SnapshotInfo> newestSnapshot(int chain) throws IOException {

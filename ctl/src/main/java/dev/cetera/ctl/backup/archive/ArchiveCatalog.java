@@ -1,5 +1,6 @@
 package dev.cetera.ctl.backup.archive;
 
+import dev.cetera.ctl.backup.AuthChange;
 import dev.cetera.ctl.backup.BaseSnapshot;
 import dev.cetera.ctl.backup.Catalog;
 import dev.cetera.ctl.backup.Chain;
@@ -47,7 +48,7 @@ public final class ArchiveCatalog {
                         segments.getOrDefault(number, List.of()).reversed()))
                 .toList();
         // Markers last: each is added before the objects that it replaces are deleted.
-        return new Catalog(store.location(), chains, Marker.list(store));
+        return new Catalog(store.location(), chains, Marker.list(store), AuthChange.list(store));
     }
 
     /// Returns the segments of each chain, newest first.

@@ -1,5 +1,6 @@
 package dev.cetera.ctl.backup.record;
 
+import dev.cetera.ctl.backup.AuthChange;
 import dev.cetera.ctl.backup.BackupException;
 import dev.cetera.ctl.backup.BaseSnapshot;
 import dev.cetera.ctl.backup.Catalog;
@@ -209,6 +210,11 @@ final class ArchiveDestination implements Destination {
             }
             cleanupFailed = true;
         }
+    }
+
+    @Override
+    public void add(AuthChange change) throws IOException {
+        archive.add(change);
     }
 
     @Override

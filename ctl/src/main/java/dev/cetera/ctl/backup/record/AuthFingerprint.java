@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /// The number is derived from `AuthStatus`. Where that call is missing or unsafe, it is a digest of all users and
 /// roles and of a [probe][AuthProbe] of the status, which misses changes of passwords. Go etcd 3.3 and 3.4 lack the
 /// call. Later releases serve it by a raft entry on which members before 3.4.31 crash, so it is unsafe below cluster
-/// version 3.5. Confined to one thread.
+/// version 3.5. By either method, the lowest bit is the status. Confined to one thread.
 final class AuthFingerprint implements AutoCloseable {
     static final long UNKNOWN = -1;
 
@@ -88,9 +88,27 @@ final class AuthFingerprint implements AutoCloseable {
         return revision <= 1 && !enabled ? NO_USERS_OR_ROLES : 2 * revision + (enabled ? 1 : 0);
     }
 
+    /// Returns the auth status in a fingerprint that is not [#UNKNOWN].
+    static boolean isEnabled(long fingerprint) {
+        return (fingerprint & 1) != 0;
+    }
+
+    static long withStatus(long fingerprint, boolean enabled) {
+        return enabled ? fingerprint | 1 : fingerprint & ~1L;
+    }
+
+    boolean isDue() {
+        return System.nanoTime() - nextPollNanos >= 0;
+    }
+
+    /// Returns the result of the last poll.
+    long last() {
+        return lastFingerprint;
+    }
+
     /// Returns the result of the last poll, and polls first if that is due.
     long pollIfDue() throws InterruptedException {
-        return System.nanoTime() - nextPollNanos >= 0 ? read() : lastFingerprint;
+        return isDue() ? read() : lastFingerprint;
     }
 
     /// Polls now. Returns [#UNKNOWN] if that fails.
@@ -163,10 +181,8 @@ final class AuthFingerprint implements AutoCloseable {
             add(digest, call(AuthGrpc.getRoleGetMethod(), request).toBuilder().clearHeader());
         }
         // Auth cannot be enabled without this user.
-        if (users.getUsersList().contains("root") && probe.isEnabled()) {
-            digest.update((byte) 1);
-        }
-        return ByteBuffer.wrap(digest.digest()).getLong();
+        boolean enabled = users.getUsersList().contains("root") && probe.isEnabled();
+        return withStatus(ByteBuffer.wrap(digest.digest()).getLong(), enabled);
     }
 
     private static void add(MessageDigest digest, MessageLite.Builder message) {

@@ -39,6 +39,7 @@ final class BackgroundTasks implements AutoCloseable {
     private final MemberConnection member;
     private final int chain;
     private final SnapshotSchedule schedule;
+    private final AuthObserver authObserver;
     private final Reminders reminders;
     private final AuthFingerprint auth;
     private final LeaseLookups leases;
@@ -61,6 +62,7 @@ final class BackgroundTasks implements AutoCloseable {
             MemberConnection member,
             int chain,
             SnapshotSchedule schedule,
+            AuthObserver authObserver,
             Reminders reminders,
             LeaseLookups leases,
             RecorderMetrics metrics) {
@@ -70,6 +72,7 @@ final class BackgroundTasks implements AutoCloseable {
         this.member = member;
         this.chain = chain;
         this.schedule = schedule;
+        this.authObserver = authObserver;
         this.reminders = reminders;
         this.auth = new AuthFingerprint(target, member, settings);
         this.leases = leases;
@@ -124,6 +127,9 @@ final class BackgroundTasks implements AutoCloseable {
         if (available && !reminders.areLoggedFor(chain)) {
             reminders.log(chain, destination, target);
         }
+        if (available && auth.isDue()) {
+            pollAuth();
+        }
         boolean snapshotTaken = available && System.nanoTime() - snapshotRetryNanos >= 0 && trySnapshot();
         if (System.nanoTime() - lastHashNanos >= settings.hashInterval().toNanos()
                 && metrics.revision() != hashedRevision) {
@@ -139,6 +145,14 @@ final class BackgroundTasks implements AutoCloseable {
         Thread.sleep(TICK);
     }
 
+    /// A change of the auth status ends the wait after a failed snapshot.
+    private void pollAuth() throws InterruptedException {
+        long loggedRevision = metrics.revision();
+        if (authObserver.observe(chain, loggedRevision, auth.pollIfDue(), destination::add)) {
+            snapshotRetryNanos = System.nanoTime();
+        }
+    }
+
     /// Takes a snapshot if one is due, and returns whether it did. A failure, such as a full disk, does not
     /// stop the log.
     private boolean trySnapshot() throws IOException, InterruptedException {
@@ -147,7 +161,7 @@ final class BackgroundTasks implements AutoCloseable {
                 schedule.start(chain, destination.newestSnapshot(chain));
                 metrics.recordSnapshot(schedule.newestMillis());
             }
-            if (!schedule.isDue(System.currentTimeMillis(), auth.pollIfDue())) {
+            if (!schedule.isDue(System.currentTimeMillis(), auth.last())) {
                 return false;
             }
             takeSnapshot();
@@ -176,6 +190,7 @@ final class BackgroundTasks implements AutoCloseable {
         long loggedRevision = metrics.revision();
         // Read first, so that a change during the download leads to another snapshot.
         long fingerprint = auth.poll();
+        var _ = authObserver.observe(chain, loggedRevision, fingerprint, destination::add);
         try (var file = destination.newSnapshot()) {
             download(file);
             long revision = file.finish();
@@ -187,6 +202,7 @@ final class BackgroundTasks implements AutoCloseable {
             }
             var snapshot = file.publish(chain, fingerprint);
             schedule.recordSnapshot(new Destination.SnapshotInfo(snapshot.time().toEpochMilli(), fingerprint));
+            authObserver.recordSnapshot();
             metrics.recordSnapshot(schedule.newestMillis());
             settings.info().accept("saved the snapshot of revision " + revision + " as " + snapshot.path());
             records.put(LogWriter::rotateSoon);

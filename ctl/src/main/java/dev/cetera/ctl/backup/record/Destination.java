@@ -1,5 +1,6 @@
 package dev.cetera.ctl.backup.record;
 
+import dev.cetera.ctl.backup.AuthChange;
 import dev.cetera.ctl.backup.BaseSnapshot;
 import dev.cetera.ctl.backup.Catalog;
 import dev.cetera.ctl.backup.LogWriter;
@@ -52,6 +53,8 @@ interface Destination extends Closeable {
     Optional<SnapshotInfo> newestSnapshot(int chain) throws IOException;
 
     PendingSnapshot newSnapshot() throws IOException;
+
+    void add(AuthChange change) throws IOException;
 
     /// Applies [Retention] and returns the number of deleted files.
     int expire(Instant cutoff, Consumer<String> warnings) throws IOException;

@@ -1,10 +1,12 @@
 package dev.cetera.ctl.backup.record;
 
+import dev.cetera.ctl.backup.AuthChange;
 import dev.cetera.ctl.backup.BackupWriter;
 import dev.cetera.ctl.backup.BaseSnapshot;
 import dev.cetera.ctl.backup.Catalog;
 import dev.cetera.ctl.backup.IncomingSnapshot;
 import dev.cetera.ctl.backup.Retention;
+import dev.cetera.ctl.backup.store.DirectoryStore;
 import dev.cetera.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -54,6 +56,11 @@ record DirectoryDestination(Disk disk, Path directory, BackupWriter log) impleme
                 file.close();
             }
         };
+    }
+
+    @Override
+    public void add(AuthChange change) throws IOException {
+        change.addTo(new DirectoryStore(disk, directory));
     }
 
     @Override

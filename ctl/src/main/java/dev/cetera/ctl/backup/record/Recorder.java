@@ -58,6 +58,7 @@ public final class Recorder {
     private final RecorderSettings settings;
     private final RecorderMetrics metrics;
     private final SnapshotSchedule schedule;
+    private final AuthObserver authObserver;
     private final Reminders reminders;
     private final LeaseLookups leases = new LeaseLookups();
     private final CountDownLatch stopped = new CountDownLatch(1);
@@ -69,6 +70,7 @@ public final class Recorder {
         this.settings = settings;
         this.metrics = metrics;
         this.schedule = new SnapshotSchedule(settings.snapshotInterval());
+        this.authObserver = new AuthObserver(settings.warnings());
         this.reminders = new Reminders(settings);
     }
 
@@ -143,6 +145,9 @@ public final class Recorder {
                 if (!everAttached && index == endpoints.size() - 1) {
                     throw new UnavailableException(problem);
                 }
+                if (e instanceof RpcException refusal && refusal.isDenied()) {
+                    authObserver.observeDenial(destination::add);
+                }
                 useFragments = TOO_LARGE.matcher(problem).find();
                 settings.warnings().accept(useFragments ? problem + "; asking for fragments" : problem);
             }
@@ -171,7 +176,16 @@ public final class Recorder {
             boolean reachable = false;
             try (var watch = member.watch(follower.revision(), useFragments);
                     var tasks = new BackgroundTasks(
-                            settings, destination, target, member, chain, schedule, reminders, leases, metrics)) {
+                            settings,
+                            destination,
+                            target,
+                            member,
+                            chain,
+                            schedule,
+                            authObserver,
+                            reminders,
+                            leases,
+                            metrics)) {
                 var cancelReason = receive(watch, follower, tasks, destination);
                 reachable = true;
                 if (!cancelReason.isEmpty()) {

@@ -3,9 +3,9 @@ package dev.cetera.ctl.backup.record;
 import java.time.Duration;
 import java.util.Optional;
 
-/// Decides when a chain needs a snapshot: at its start, after the snapshot interval, and when users or roles have
-/// changed. Snapshots for the last reason are rate-limited, so that frequent changes cannot fill the destination. It
-/// outlives connections, and is used by one thread at a time.
+/// Decides when a chain needs a snapshot: at its start, after the snapshot interval, when the auth status has changed,
+/// and when users or roles have changed. Only snapshots for the last reason are rate-limited, so that frequent changes
+/// cannot fill the destination. It outlives connections, and is used by one thread at a time.
 final class SnapshotSchedule {
     /// The snapshots for auth changes that may follow each other at once.
     static final int AUTH_SNAPSHOT_BURST = 8;
@@ -41,11 +41,17 @@ final class SnapshotSchedule {
         return isExpired(nowMillis)
                 || (authFingerprint != AuthFingerprint.UNKNOWN
                         && authFingerprint != newest.orElseThrow().authFingerprint()
-                        && tokensAt(nowMillis) >= 1);
+                        && (tokensAt(nowMillis) >= 1 || mayLackStatusOf(authFingerprint)));
+    }
+
+    private boolean mayLackStatusOf(long authFingerprint) {
+        long stored = newest.orElseThrow().authFingerprint();
+        return stored == AuthFingerprint.UNKNOWN
+                || AuthFingerprint.isEnabled(stored) != AuthFingerprint.isEnabled(authFingerprint);
     }
 
     void recordSnapshot(Destination.SnapshotInfo snapshot) {
-        tokens = tokensAt(snapshot.timeMillis()) - (isExpired(snapshot.timeMillis()) ? 0 : 1);
+        tokens = Math.max(0, tokensAt(snapshot.timeMillis()) - (isExpired(snapshot.timeMillis()) ? 0 : 1));
         newest = Optional.of(snapshot);
     }
 

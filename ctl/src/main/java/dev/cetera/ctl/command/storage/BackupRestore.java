@@ -98,6 +98,9 @@ final class BackupRestore {
         }
         report.add(
                 "Users and roles are those of the snapshot of " + result.base().time() + ".");
+        source.catalog()
+                .missingAuthChanges(result.base(), point.revision())
+                .forEach(text -> session.warn("Warning: " + text));
         if (result.alarmsCleared() > 0) {
             report.add("Cleared " + pluralize(result.alarmsCleared(), "alarm", "s") + " of that snapshot.");
         }

@@ -58,6 +58,7 @@ record BackupSource(ObjectStore store, Disk disk, Catalog catalog) {
         }
         // Without an archive, the prefix may hold a copy of a backup directory.
         var copy = Catalog.read(cache, ObjectCache.ROOT);
-        return new BackupSource(store, cache, new Catalog(store.location(), copy.chains(), copy.markers()));
+        return new BackupSource(
+                store, cache, new Catalog(store.location(), copy.chains(), copy.markers(), copy.authChanges()));
     }
 }

@@ -70,12 +70,12 @@ public final class BackupVerify {
             }
             warn("--to-latest is refused: " + doubt.get());
         }
+        var latest = restorable.getLast();
+        catalog.missingAuthChanges(latest.snapshots().getLast(), Long.MAX_VALUE).forEach(this::warn);
         var chains = target.isNewest() ? catalog.chains() : restorable;
         var results = toLatest ? new ArrayList<Verification.Result>() : verifyOlderChains(chains);
         var newest = verifyNewestChain(chains.getLast());
-        results.add(ageProblem(restorable.getLast(), listingTime)
-                .map(newest::withProblem)
-                .orElse(newest));
+        results.add(ageProblem(latest, listingTime).map(newest::withProblem).orElse(newest));
 
         var lines = new ArrayList<String>();
         var json = new StringJoiner(",", "[", "]");

@@ -15,10 +15,12 @@ import dev.cetera.tls.TestCa.CertificateSpec;
 import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 
-/// The recorder notices a change of the auth status at the etcd releases that have no `AuthStatus` call.
+/// The recorder notices a change of the auth status where it cannot call `AuthStatus`: at the etcd releases that lack
+/// it, and without a user.
 @Tag("interop")
 class AuthStatusInteropTest {
     @RegisterExtension
@@ -58,6 +60,25 @@ class AuthStatusInteropTest {
             awaitSnapshots(backup, 3);
             assertThat(Files.readString(member.log())).doesNotContain("invalid authentication");
         }
+    }
+
+    @Test
+    void aRecorderThatAuthEnableLocksOutRecordsThatChange() throws Exception {
+        var dir = scope.directory();
+        var etcd = Program.etcd("3.7").withFlags("--heartbeat-interval=20", "--election-timeout=200");
+        var member = scope.closing(Member.create(dir, "source")).start(etcd);
+        var ctl = Ceteractl.forMember(member);
+        ctl.runOk("user add root:secret");
+        ctl.runOk("user grant-role root root");
+        var backup = scope.closing(BackupProcess.start(dir, List.of(member)));
+        backup.awaitRestorable(1, 1);
+
+        ctl.runOk("auth enable");
+
+        Await.await(
+                "verify names the change",
+                Cluster.WAIT_TIMEOUT,
+                () -> backup.runOffline("verify").err().contains("authentication was enabled"));
     }
 
     private static void awaitSnapshots(BackupProcess backup, int count) {
