@@ -38,6 +38,7 @@ import dev.cetera.node.bootstrap.FormerMembers;
 import dev.cetera.node.snapshot.WalHistoryFile;
 import dev.cetera.recovery.RecoveryFiles;
 import dev.cetera.schema.Backend;
+import dev.cetera.testkit.Await;
 import dev.cetera.testkit.ReleasedApi;
 import dev.cetera.tls.MemberCertificates;
 import dev.cetera.version.Product;
@@ -52,6 +53,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -119,7 +123,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// - `6b7a59f8/3.4` to `3.6` have that release.
 /// - `00a95e71` and `257a48b1` have release 3.7 and `--autopilot`. Their continuous backups are encrypted, and so have
 ///   format 2, whose objects are the same in S3. `257a48b1` also had `--catch-up-wal-bytes`, for its `wal-history`.
-/// - `3d4bf894`, `cf4599a7`, `738051a7`, `edd2b6e3`, `b1448aad` and `1d39273d` were made like `257a48b1`.
+/// - `3d4bf894`, `cf4599a7`, `738051a7`, `edd2b6e3`, `b1448aad`, `1d39273d` and `9916b65f` were made like `257a48b1`.
 /// - In `257a48b1/rebuilding`, the key index was deleted, and its rebuild with small limits was stopped in the merge.
 /// - `00a95e71/autopilot` is from a member that joined a cluster of one.
 /// - `257a48b1/cluster.pem` is from `ceteractl ca init`. Its key protects nothing.
@@ -135,6 +139,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 ///
 /// `1d39273d/console-export.json` is the console's export of all keys at revision 11. The interrupted move of that
 /// commit is with `MoveRecordTest` in `ctl`.
+///
+/// These are in `9916b65f`:
+///
+/// - `new-log`, `lost-log` and `diverged` have the directory of the first of three members, with the marker of that
+///   name. It started alone; it returned empty beside one other member; it was restored from `backup.db`, and the
+///   others from revision 12. The peer URLs are Unix sockets, such as `unix://m1:2380`.
+/// - In `kept-chain.zip`, chain 1 is the usual backup without encryption. Chains 2 and 3 are of two new clusters.
+///   Retention has deleted the start of chain 2, and that chain was released.
+/// - `export.json` has the prefix `txn/`. `undo.json` is from an import into a copy of the data directory, which
+///   changed `txn/a`, deleted `txn/b` and created `txn/c`.
+/// - `ReleasedBackupInteropTest` describes `spool.zip` and `spool-s3.zip`.
 ///
 /// Never regenerate these fixtures with newer code. Add new ones for a later release.
 @Timeout(120)
@@ -152,7 +167,8 @@ class DataFilesTest {
             "738051a7/",
             "edd2b6e3/",
             "b1448aad/",
-            "1d39273d/");
+            "1d39273d/",
+            "9916b65f/");
 
     static final List<String> WITH_BACKUP = since("6b7a59f8/");
     static final List<String> WITH_INDEX = since("00a95e71/");
@@ -226,6 +242,46 @@ class DataFilesTest {
         assertContents(data, fixtures, "backup.txt");
     }
 
+    @Test
+    void releasedKeptChainIsStillKeptAndRestoresWithAllContents() throws Exception {
+        var backup = Files.createDirectory(directory.resolve("kept"));
+        unzip(Fixtures.open("9916b65f/kept-chain.zip"), backup);
+        var from = "--from=" + backup;
+        var data = directory.resolve("data");
+
+        assertThat(ceteractl("backup", "list", from, "--write-out=json"))
+                .containsOnlyOnce("\"kept\":true")
+                .contains("chain 1 (5 keys at revision 11, ", "because chain 2 began another history at revision 1;");
+        assertThat(ceteractl("backup", "verify", from)).contains("chain 1: ok", "chain 2: ok", "chain 3: ok");
+        assertThat(ceteractl(3, "backup", "restore", from, "--to-latest", "--data-dir=" + data))
+                .contains("chain 3 began at a lower revision (1) after chain 1");
+        ceteractl("backup", "restore", from, "--to-latest", "--chain=1", "--bump-revision=0", "--data-dir=" + data);
+
+        assertContents(data, "9916b65f/", "backup.txt");
+    }
+
+    @Test
+    void releasedExportAndUndoFileAreImported() throws Exception {
+        unzipDataDir("9916b65f/");
+        var released = RESOURCES.resolve("9916b65f");
+        try (var member = start(directory)) {
+            member.awaitServing(30_000);
+            var original = asRoot(member, "get", "--prefix", "txn/", "--hex");
+            var undoFile = "--undo-file=" + directory.resolve("undo");
+
+            asRoot(member, "del", "--prefix", "txn/");
+            asRoot(member, "import", released + "/export.json", "--prefix=txn/", "--prune", "--yes", undoFile + 1);
+            assertThat(asRoot(member, "get", "--prefix", "txn/", "--hex")).isEqualTo(original);
+
+            // Without --force, the rollback needs the file's cluster ID and hashes to match.
+            asRoot(member, "put", "txn/a", "changed");
+            asRoot(member, "del", "txn/b");
+            asRoot(member, "put", "txn/c", "new");
+            asRoot(member, "import", released + "/undo.json", "--prefix=txn/", "--yes", undoFile + 2);
+            assertThat(asRoot(member, "get", "--prefix", "txn/", "--hex")).isEqualTo(original);
+        }
+    }
+
     // A member ignores derived files that it cannot read, so its contents alone do not show that they open.
 
     @ParameterizedTest
@@ -261,7 +317,8 @@ class DataFilesTest {
         var memberDir = unzipDataDir(fixtures);
 
         var history = ClusterHistory.read(Disk.real(), memberDir);
-        assertThat(history.hasMember("default", List.of(PEER_URL))).isTrue();
+        var peerUrl = fixtures.equals("9916b65f/") ? "http://127.0.0.1:26371" : PEER_URL;
+        assertThat(history.hasMember("default", List.of(peerUrl))).isTrue();
         assertThat(history.tokenHashes()).containsExactly(ClusterHistory.tokenHash("etcd-cluster"));
         // Without the file, the floor is the index of the snapshot.
         assertThat(new WalHistoryFile(Disk.real(), memberDir, 22, () -> 0).floorAtStart())
@@ -282,9 +339,7 @@ class DataFilesTest {
 
         try (var member = start(directory)) {
             member.awaitServing(30_000);
-            var endpoints = "--endpoints=127.0.0.1:"
-                    + member.clientAddresses().getFirst().getPort();
-            assertThat(ceteractl(endpoints, "--command-timeout=30s", "get", "owner", "--write-out=json"))
+            assertThat(ceteractl(endpoints(member), "--command-timeout=30s", "get", "owner", "--write-out=json"))
                     .contains("\"revision\":1000000002,", "\"count\":1");
         }
         assertThat(files.readFailure()).isEmpty();
@@ -340,6 +395,51 @@ class DataFilesTest {
 
         assertContents(directory, "738051a7/", "data-dir.txt");
 
+        assertThat(marker).doesNotExist();
+    }
+
+    /// The marker stays until the member has a log that counts, here as the only voter.
+    @Test
+    void releasedNewLogIsRecognized() throws Exception {
+        var marker = unzipDataDir("9916b65f/new-log/").resolve("new-log");
+
+        start(directory).close();
+        assertThat(marker).exists();
+
+        try (var member = start(directory, "--force-new-cluster")) {
+            member.awaitServing(30_000);
+            assertThat(ceteractl(endpoints(member), "--command-timeout=30s", "member", "list"))
+                    .startsWith("1156fe9175e39b97, started, ")
+                    .hasLineCount(1);
+        }
+        assertThat(marker).doesNotExist();
+    }
+
+    @Test
+    void releasedLostLogIsRecognized() throws Exception {
+        var marker = unzipDataDir("9916b65f/lost-log/").resolve("lost-log");
+
+        try (var member = start(directory)) {
+            Await.await(
+                    "the member reports that it abstains",
+                    Duration.ofSeconds(30),
+                    () -> get(member, "/health").contains("lost its data"));
+        }
+
+        assertThat(marker).exists();
+    }
+
+    /// The verdict outlasts a start, and ends with a recovery.
+    @Test
+    void releasedVerdictOfDivergenceHoldsAndItsDataCanBeRead() throws Exception {
+        var marker = unzipDataDir("9916b65f/diverged/").resolve("diverged");
+
+        start(directory).close();
+        assertThat(ceteractl(11, "cluster", "doctor", "--data-dir=" + directory))
+                .contains("member-diverged (m1)");
+
+        var gates = "--feature-gates=ForceNewClusterBumpRevision=false";
+        assertContents(directory, "9916b65f/", "backup.txt", "--force-new-cluster", gates);
         assertThat(marker).doesNotExist();
     }
 
@@ -442,7 +542,30 @@ class DataFilesTest {
         }
     }
 
+    private static String endpoints(Cetera member) {
+        return "--endpoints=127.0.0.1:" + member.clientAddresses().getFirst().getPort();
+    }
+
+    /// Returns the body of the response, whatever its status.
+    private static String get(Cetera member, String path) throws IOException, InterruptedException {
+        var url = "http://127.0.0.1:" + member.clientAddresses().getFirst().getPort() + path;
+        try (var http =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+            return http.send(HttpRequest.newBuilder(URI.create(url)).build(), BodyHandlers.ofString())
+                    .body();
+        }
+    }
+
+    private static String asRoot(Cetera member, String... arguments) {
+        var flags = Stream.of(endpoints(member), "--user=root:root-password", "--command-timeout=30s");
+        return ceteractl(Stream.concat(flags, Stream.of(arguments)).toArray(String[]::new));
+    }
+
     private static String ceteractl(String... arguments) {
+        return ceteractl(0, arguments);
+    }
+
+    private static String ceteractl(int expectedExitCode, String... arguments) {
         var output = new ByteArrayOutputStream();
         var out = new PrintStream(output, true, UTF_8);
         var variables = Map.of("ETCDCTL_DIAL_TIMEOUT", "30s");
@@ -451,19 +574,20 @@ class DataFilesTest {
 
         int exitCode = new Ctl(terminal).run(List.of(arguments));
 
-        assertThat(exitCode).as("%s", output.toString(UTF_8)).isZero();
+        assertThat(exitCode).as("%s", output.toString(UTF_8)).isEqualTo(expectedExitCode);
         return output.toString(UTF_8);
     }
 
     /// Starts a member without a flag for the release, with the configuration that both of its names give it.
-    private static Cetera start(Path data) throws Exception {
-        var flags = List.of(
+    private static Cetera start(Path data, String... furtherFlags) throws Exception {
+        var flags = new ArrayList<>(List.of(
                 "--data-dir=" + data,
                 "--heartbeat-interval=20",
                 "--election-timeout=200",
                 "--listen-peer-urls=http://127.0.0.1:0",
                 "--listen-client-urls=http://127.0.0.1:0",
-                "--advertise-client-urls=http://127.0.0.1:0");
+                "--advertise-client-urls=http://127.0.0.1:0"));
+        flags.addAll(List.of(furtherFlags));
         var config = Config.ofFlags(flags.toArray(String[]::new));
         for (var name : List.of("cetera", "etcd")) {
             var run = (CommandLine.Outcome.Run) CommandLine.read(flags, Map.of(Product.PROGRAM_VARIABLE, name));
@@ -472,8 +596,8 @@ class DataFilesTest {
         return Cetera.start(config, cause -> System.err.println("the member stopped: " + cause));
     }
 
-    private static void assertContents(Path data, String fixtures, String listing) throws Exception {
-        try (var member = start(data)) {
+    private static void assertContents(Path data, String fixtures, String listing, String... flags) throws Exception {
+        try (var member = start(data, flags)) {
             member.awaitServing(30_000);
             int port = member.clientAddresses().getFirst().getPort();
             assertThat(dump(port)).containsExactlyElementsOf(expected(fixtures, listing));
