@@ -9,7 +9,7 @@ import java.util.Map;
 
 /// A built checkout of the last released commit.
 public record LastRelease(Path checkout) {
-    public static final String COMMIT = "1d39273d";
+    public static final String COMMIT = "9916b65f";
     /// The version that `bin/package` gives its chart and its image.
     public static final String VERSION = "0.1.0-SNAPSHOT";
 

@@ -1,4 +1,4 @@
-/// The two promises of `CONTRIBUTING.md`: to the programs of commit 1d39273d, and to the data of every released commit.
+/// The two promises of `CONTRIBUTING.md`: to the programs of commit 9916b65f, and to the data of every released commit.
 ///
 /// [dev.cetera.testkit.ReleasedApi] has the listing of the Java API, command lines, output, endpoints and chart values.
 /// At a release, replace its sections by those that the tests write, and add routes and gRPC methods by hand.

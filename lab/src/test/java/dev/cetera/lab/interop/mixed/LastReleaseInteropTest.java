@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A cluster of the last released commit upgrades one member at a time, under constant writes and with autopilot.
 @Tag("release")
@@ -38,9 +38,9 @@ class LastReleaseInteropTest {
 
     /// The upgraded members have no flag for the release.
     @ParameterizedTest(name = "{0}")
-    @CsvSource({"3.3, --autopilot", "3.7, --initial-cluster-release=latest"})
-    void membersUpgradeAndReplaceEachOtherAcrossTheBuilds(String release, String flag) throws Exception {
-        var old = released.withFlags(flag);
+    @ValueSource(strings = {"3.3", "3.7"})
+    void membersUpgradeAndReplaceEachOtherAcrossTheBuilds(String release) throws Exception {
+        var old = released.withFlags("--initial-cluster-release=" + release);
         var cluster = Cluster.of(Files.createDirectory(scope.directory().resolve("cluster")), 3, "--autopilot");
         var mixed = MixedCluster.start(scope, cluster, release, Collections.nCopies(3, old));
 

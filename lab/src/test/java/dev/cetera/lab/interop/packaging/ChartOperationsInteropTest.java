@@ -104,7 +104,7 @@ class ChartOperationsInteropTest {
         }
         helm("install RELEASE " + firstChart + " --set=image.tag=" + LastRelease.VERSION + WAIT_FLAGS)
                 .result();
-        helm("upgrade RELEASE " + lastChart + " --reuse-values --set=image.tag=" + WAIT_FLAGS)
+        helm("upgrade RELEASE " + lastChart + " --reuse-values --set=allowOpenAccess=true,image.tag=" + WAIT_FLAGS)
                 .result();
         ctl("put key value");
         ctl("user add root:secret");
@@ -115,11 +115,11 @@ class ChartOperationsInteropTest {
         assertThat(runningCommits()).isSubsetOf(LAST_COMMIT);
 
         var upgrade = "upgrade RELEASE CHART --reuse-values" + WAIT_FLAGS + " --set=";
-        assertThat(helmError(upgrade + "auth.rootSecretName=root"))
+        assertThat(helmError(upgrade + "auth.rootSecretName=root,allowOpenAccess=false"))
                 .contains("--reuse-values --set allowOpenAccess=true");
         kubelet.resetRecords();
         kubelet.useOptionsOf(Program.asShipped());
-        runUnderWrites(upgrade + "auth.rootSecretName=root,allowOpenAccess=true");
+        runUnderWrites(upgrade + "auth.rootSecretName=root");
         kubelet.useOptionsOf(Program.underTest());
         assertThat(runningCommits()).doesNotContainAnyElementsOf(LAST_COMMIT);
         assertThat(kubelet.starts()).containsExactly(pod(2), pod(1), pod(0));
