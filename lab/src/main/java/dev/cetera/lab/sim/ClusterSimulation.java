@@ -302,6 +302,7 @@ public final class ClusterSimulation {
         watchAuthProbes.stop();
         shuttingDown = true;
         for (var host : finalChecks.members()) {
+            network.closeTransport(host);
             host.engine().close();
             host.indexChecks().checkClosed();
         }

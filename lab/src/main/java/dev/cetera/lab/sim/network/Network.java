@@ -12,6 +12,7 @@ import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.Message;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.MessageCodec;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -246,10 +247,16 @@ public final class Network {
         return transport;
     }
 
+    /// Ends the snapshot transfers that a member is sending, as its real transport does when it is closed.
+    public void closeTransport(Host sender) {
+        Objects.requireNonNull(transports.get(sender)).transfers.forEach(transfer -> transfer.end(false));
+    }
+
     private final class SimTransport implements RaftTransport {
         private final Host sender;
         private final int incarnation;
         private final Map<Long, Host> remotes = new TreeMap<>();
+        private final List<SnapshotTransfer> transfers = new ArrayList<>();
 
         /// Whether each peer has announced failover. After a restart of the peer, that is stale for a while.
         private final Map<Long, Boolean> announcements = new TreeMap<>();
@@ -495,8 +502,10 @@ public final class Network {
             var to = find(snapshot.message().to());
             trace.add(sender.name, "->", to == null ? "nobody" : to.name, MessageFormatter.of(snapshot.message()));
             var link = new SnapshotRoute(this, to == null ? sender : to);
-            new SnapshotTransfer(eventQueue, trace, random, link, sender, snapshot)
-                    .start(to == null || isInOtherCluster(to) ? null : to);
+            var transfer = new SnapshotTransfer(eventQueue, trace, random, link, sender, snapshot);
+            transfers.removeIf(SnapshotTransfer::hasEnded);
+            transfers.add(transfer);
+            transfer.start(to == null || isInOtherCluster(to) ? null : to);
         }
     }
 

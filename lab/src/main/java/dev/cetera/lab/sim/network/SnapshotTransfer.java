@@ -106,7 +106,12 @@ final class SnapshotTransfer {
         sender.schedule(senderIncarnation, link.delay(), () -> new Connection(receiver).connect());
     }
 
-    private void end(boolean succeeded) {
+    boolean hasEnded() {
+        return ended;
+    }
+
+    /// Releases the snapshot and reports the result to the sender, unless that has happened.
+    void end(boolean succeeded) {
         if (!ended) {
             ended = true;
             close(snapshot.database());
