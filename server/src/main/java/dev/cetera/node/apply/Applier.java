@@ -456,7 +456,7 @@ public final class Applier implements Loop.BatchHandler<Applier.Task> {
         switch (result) {
             case ApplyResult.NoOp(), ApplyResult.Deferred _, ApplyResult.DiskFull _ -> {}
             case ApplyResult.NewTerm(long term) -> {
-                // Later empty entries of a term are probes that a leader appends before it steps down.
+                // Later empty entries of a term are probes that a leader appends before it hands over.
                 boolean isNewTerm = term != lastStartedTerm;
                 lastStartedTerm = term;
                 if (isNewTerm && effects.isLeaderOfTerm(term)) {

@@ -214,6 +214,8 @@ public final class Failover {
         if (availability.state() != State.SERVING) {
             updateAvailability(raft);
         }
+        handoverPolicy.afterInputs(raft, priorityPolicy);
+        observeTransferee(raft);
     }
 
     public void tick(Raft raft) {
@@ -225,10 +227,15 @@ public final class Failover {
         }
         publish(raft);
         handoverPolicy.tick(raft, priorityPolicy);
+        if (transferTicks > 0) {
+            setTransferTicks(transferTicks - 1);
+        }
+        observeTransferee(raft);
+    }
+
+    private void observeTransferee(Raft raft) {
         if (hasUnequalPriorities && raft.transferee() != 0) {
             setTransferTicks(thresholds.election());
-        } else if (transferTicks > 0) {
-            setTransferTicks(transferTicks - 1);
         }
     }
 

@@ -5,6 +5,7 @@ import dev.cetera.logs.Log;
 import dev.cetera.metrics.Counter;
 import dev.cetera.raft.Raft;
 import dev.cetera.raft.Role;
+import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// - [DiskHandover] compares this member's WAL with those of the others.
 /// - The successor must reach every member that the leader reaches, and have neither a slow disk nor entries waiting to
 ///   be applied.
+/// - A handover for a link or a priority can wait, because this leader still commits. Its target must first pass the
+///   [SuccessorProbe]. One for a disk waits for no probe.
 /// - A member starts at most one handover in ten election timeouts, unless its backend blocks writes.
 /// - A transfer for priority comes last, and does not count as such a handover. One for a fault can replace it.
 final class HandoverPolicy {
@@ -27,6 +30,7 @@ final class HandoverPolicy {
     private final BackendMonitor backend;
     private final DiskHandover disks;
     private final Successors successors;
+    private final SuccessorProbe probe;
     private final Thresholds thresholds;
     private final Counter handovers;
 
@@ -42,6 +46,7 @@ final class HandoverPolicy {
         this.backend = monitor.backend;
         this.disks = monitor.diskHandover;
         this.successors = monitor.successors;
+        this.probe = new SuccessorProbe(links, thresholds);
         this.thresholds = thresholds;
         this.handovers = handovers;
     }
@@ -51,6 +56,19 @@ final class HandoverPolicy {
     /// @param priorities null if all priorities have been equal
     void tick(Raft raft, @Nullable PriorityPolicy priorities) {
         ticksSinceHandover++;
+        probe.tick();
+        handOverIfDue(raft, priorities);
+    }
+
+    /// Starts a handover that has waited only for the probe. By the next tick, a member without a link to this leader
+    /// may have begun to campaign.
+    void afterInputs(Raft raft, @Nullable PriorityPolicy priorities) {
+        if (probe.observe(raft)) {
+            handOverIfDue(raft, priorities);
+        }
+    }
+
+    private void handOverIfDue(Raft raft, @Nullable PriorityPolicy priorities) {
         boolean isBackendStalled = disks.isBackendStalled();
         isSteppingDown &= isBackendStalled;
         priorityTarget = raft.transferee() == priorityTarget ? priorityTarget : 0;
@@ -63,7 +81,9 @@ final class HandoverPolicy {
             forBackend(raft);
         } else if (isFailoverEnabled && !isPaused()) {
             if (disks.isWalSlower()) {
-                transfer(raft, _ -> true, "this member's disk is much slower than those of a quorum");
+                best(raft, _ -> true)
+                        .ifPresent(
+                                id -> transfer(raft, id, "this member's disk is much slower than those of a quorum"));
             } else {
                 forLink(raft);
             }
@@ -82,7 +102,7 @@ final class HandoverPolicy {
         var reason =
                 backend.isDiskFull() ? "no disk space for the backend file" : "writes to the backend file are stalled";
         if (backend.blocksWrites() || !isPaused()) {
-            transfer(raft, id -> links.report(id) != null, reason);
+            best(raft, id -> links.report(id) != null).ifPresent(id -> transfer(raft, id, reason));
         }
         if (!raft.acceptsProposals() || !backend.blocksWrites()) {
             return;
@@ -102,31 +122,35 @@ final class HandoverPolicy {
     private void forLink(Raft raft) {
         var cut = links.peers().stream().filter(links::isCut).toList();
         if (!cut.isEmpty()) {
-            transfer(
-                    raft,
-                    id -> successors.reportsReaching(id, cut),
-                    "this member has no link to member " + MemberId.text(cut.getFirst()));
+            var reason = "this member has no link to member " + MemberId.text(cut.getFirst());
+            best(raft, id -> successors.reportsReaching(id, cut))
+                    .filter(id -> probe.confirms(raft, id))
+                    .ifPresent(id -> transfer(raft, id, reason));
         }
     }
 
     private void forPriority(Raft raft, PriorityPolicy priorities) {
-        priorities.takeTarget().ifPresent(target -> {
+        long target = priorities.target().orElse(0);
+        if (target != 0 && probe.confirms(raft, target)) {
+            priorities.onTransfer(target);
             priorityTarget = target;
             handovers.increment();
             LOG.info("transferring leadership to " + MemberId.text(target) + ": it has the higher priority "
                     + priorities.priorityOf(target));
             raft.transferLeader(target);
-        });
+        }
     }
 
-    /// Transfers the leadership to the best voter that is fit and suitable, if there is one.
-    private void transfer(Raft raft, Predicate<Long> isSuitable, String reason) {
-        successors.fit(raft).filter(isSuitable).findFirst().ifPresent(target -> {
-            ticksSinceHandover = 0;
-            priorityTarget = 0;
-            handovers.increment();
-            LOG.warning("transferring leadership to " + MemberId.text(target) + ": " + reason);
-            raft.transferLeader(target);
-        });
+    /// Returns the best voter that is fit and suitable.
+    private Optional<Long> best(Raft raft, Predicate<Long> isSuitable) {
+        return successors.fit(raft).filter(isSuitable).findFirst();
+    }
+
+    private void transfer(Raft raft, long target, String reason) {
+        ticksSinceHandover = 0;
+        priorityTarget = 0;
+        handovers.increment();
+        LOG.warning("transferring leadership to " + MemberId.text(target) + ": " + reason);
+        raft.transferLeader(target);
     }
 }

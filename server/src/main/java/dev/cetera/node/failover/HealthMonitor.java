@@ -270,9 +270,7 @@ final class HealthMonitor {
     /// @param isFitToLead false if the member has a fault that this class does not observe
     HealthReport report(Raft raft, boolean isFitToLead, boolean isReady, HealthReport.Candidacy candidacy) {
         boolean isServing = hasHadLeader && state == State.SERVING;
-        // A handover to an idle member with overdue syncs would lose the election, and leave no leader.
-        boolean hasPromptDisks =
-                wal.promptTicks() >= thresholds.election() && !wal.overdueSyncs.wasLastOverdue() && backend.isPrompt();
+        boolean hasPromptDisks = wal.promptTicks() >= thresholds.election() && backend.isPrompt();
         // A new leader renews no lease until it has applied the earlier entries.
         boolean canLead = isServing && hasPromptDisks && applyLagTicks <= 1 && isFitToLead;
         boolean isBlocked = raft.status().role() == Role.LEADER && isCommitBlocked(raft, stalledMembers());

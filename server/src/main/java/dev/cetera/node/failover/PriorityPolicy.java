@@ -215,7 +215,7 @@ final class PriorityPolicy {
     private boolean canTakeOver(long id, Candidate candidate) {
         return candidate.fault == null
                 && candidate.unlinkedTicks == 0
-                && Math.max(candidate.lagTicks, candidate.sampleTicks) <= thresholds.election() / 2
+                && Math.max(candidate.lagTicks, candidate.sampleTicks) <= thresholds.promptAcknowledgment()
                 && successors.isFit(id);
     }
 
@@ -266,8 +266,8 @@ final class PriorityPolicy {
         });
     }
 
-    /// Returns the voter to yield to now, if any, and starts its wait again in case the transfer fails.
-    OptionalLong takeTarget() {
+    /// Returns the voter to yield to now, if any.
+    OptionalLong target() {
         // The waits of one term begin a few ticks apart, which must not cost a second transfer.
         long patienceTicks = waitTicks / PATIENCE_DIVISOR;
         var best = candidates.entrySet().stream()
@@ -279,10 +279,15 @@ final class PriorityPolicy {
         if (best == null || best.getValue().fitTicks < shortTerms.waitTicks(best.getKey()) || delayTicks > 0) {
             return OptionalLong.empty();
         }
-        best.getValue().fitTicks = 0;
-        best.getValue().wasTried = true;
-        delay("a transfer for priority is in progress or has just failed");
         return OptionalLong.of(best.getKey());
+    }
+
+    /// Records a transfer to the [#target], and starts its wait again in case that fails.
+    void onTransfer(long target) {
+        var candidate = Objects.requireNonNull(candidates.get(target));
+        candidate.fitTicks = 0;
+        candidate.wasTried = true;
+        delay("a transfer for priority is in progress or has just failed");
     }
 
     /// Returns why each peer with a priority above this leader's does not lead.
@@ -307,7 +312,9 @@ final class PriorityPolicy {
         } else if (delayTicks > 0) {
             return delayReason;
         }
-        return canTakeOver(id, candidate) ? "another transfer goes first" : "it lags behind the leader";
+        return canTakeOver(id, candidate)
+                ? "a probe of its disk, or another transfer, goes first"
+                : "it lags behind the leader";
     }
 
     private long seconds(long ticks) {

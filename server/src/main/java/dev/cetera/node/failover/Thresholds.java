@@ -54,6 +54,11 @@ record Thresholds(
                 4 * hung);
     }
 
+    /// Returns the time within which the target of a transfer that can wait must acknowledge an entry.
+    int promptAcknowledgment() {
+        return election / 2;
+    }
+
     /// Returns the duration of a sync above which a read of etcd can time out. Behind a backlog, it waits for
     /// three to five syncs.
     int backloggedSync() {

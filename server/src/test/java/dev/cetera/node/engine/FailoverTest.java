@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class FailoverTest {
     private InMemoryCluster cluster;
@@ -179,6 +181,70 @@ class FailoverTest {
         assertThat(cluster.leader()).isSameAs(other);
         assertThat(other.state().status().term()).isEqualTo(term);
         assertThat(follower.state().health().current().cutLinks()).containsExactly(leader.id());
+    }
+
+    @Test
+    void aCutLinkMovesNoLeaderToADiskThatHangsWhileIdleAndLeasesStillExpire() throws Exception {
+        leader.propose(SteppedEngine.grant(7, 10));
+        cluster.advanceTime(1000);
+        long term = leader.state().status().term();
+        cluster.allowLinks(link -> link.from() == other || link.to() == other);
+        // Each entry waits for three seconds, after which the disk looks idle and fast again.
+        for (int i = 0; i < 4; i++) {
+            other.stalledStages.add(Engine.Stage.WAL);
+            cluster.advanceTime(3000);
+            other.stalledStages.clear();
+            cluster.advanceTime(500);
+        }
+        assertThat(cluster.leader()).isSameAs(leader);
+        assertThat(other.state().status().term()).isEqualTo(term);
+        assertThat(leader.engine().machine().lessor().exists(7)).isFalse();
+
+        cluster.advanceTime(2000);
+        assertThat(cluster.leader()).isSameAs(other);
+    }
+
+    @Test
+    void aLateAcknowledgmentOfTheProbeNeedsAnotherProbe() throws Exception {
+        long lastIndex = leader.state().status().lastIndex();
+        cluster.allowLinks(link -> link.from() == other || link.to() == other);
+        cluster.messageFilter = messages -> messages.stream()
+                .filter(message -> !(message instanceof Message.AppendAccepted))
+                .toList();
+        for (int tick = 0; tick < 15 && leader.state().status().lastIndex() == lastIndex; tick++) {
+            cluster.advanceTime(100);
+        }
+        cluster.advanceTime(600);
+        cluster.messageFilter = messages -> messages;
+        cluster.advanceTime(400);
+        assertThat(cluster.leader()).isSameAs(leader);
+        assertThat(leader.state().status().commit()).isEqualTo(lastIndex + 1);
+
+        cluster.advanceTime(100);
+        assertThat(cluster.leader()).isSameAs(other);
+    }
+
+    /// Without reports, the successor is like a member of etcd.
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aLeaderWithAHungWalWaitsForNoProbe(boolean hasReports) throws Exception {
+        cluster.announcesFailover = hasReports;
+        cluster.advanceTime(1000);
+        long term = leader.state().status().term();
+        var sent = new ArrayList<Message>();
+        cluster.messageFilter = messages -> {
+            sent.addAll(messages);
+            return messages;
+        };
+        leader.stalledStages.add(Engine.Stage.WAL);
+        writeForTicks(10);
+
+        assertThat(sent).anyMatch(message -> message instanceof Message.TimeoutNow);
+        assertThat(cluster.leader()).isNotSameAs(leader);
+        assertThat(sent)
+                .noneMatch(message -> message instanceof Message.Append append
+                        && append.term() == term
+                        && append.entries().stream().anyMatch(entry -> entry.data().length == 0));
     }
 
     @Test

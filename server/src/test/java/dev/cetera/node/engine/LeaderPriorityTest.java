@@ -230,6 +230,18 @@ class LeaderPriorityTest {
     }
 
     @Test
+    void aDiskThatHangsWhileIdleGetsNoTransferAndWaitsAgain() throws Exception {
+        last.stalledStages.add(Stage.WAL);
+        var transfers = failTransfersTo(last);
+        assertLeaderStays(WAIT_MILLIS + 5000);
+        assertThat(transfers).isEmpty();
+
+        last.stalledStages.clear();
+        cluster.messageFilter = messages -> messages;
+        awaitLeadOfLastAfter(600);
+    }
+
+    @Test
     void aStoppingMemberIsNotPreferred() throws Exception {
         start(0, 1, 2);
         assertThat(successors()).startsWith(last.id());

@@ -301,6 +301,31 @@ class LeadershipTest {
     }
 
     @Test
+    void leaderWithAStalledBackendWaitsForNoProbeOfAPeerThatReports() throws Exception {
+        try (var cluster = startWithSmallPendingBytesLimit()) {
+            cluster.announcesFailover = true;
+            var hungMember = cluster.leader();
+            long term = hungMember.state().status().term();
+            var sent = new ArrayList<Message>();
+            cluster.messageFilter = messages -> {
+                sent.addAll(messages);
+                return messages;
+            };
+            hungMember.stalledStages.add(Engine.Stage.BOLT);
+            for (int i = 1; i <= 50; i++) {
+                hungMember.put("key", "x".repeat(1_000));
+                commitAndAdvance(cluster, 100);
+            }
+            assertThat(cluster.leader()).isNotSameAs(hungMember);
+            assertThat(sent).anyMatch(message -> message instanceof Message.TimeoutNow);
+            assertThat(sent)
+                    .noneMatch(message -> message instanceof Message.Append append
+                            && append.term() == term
+                            && append.entries().stream().anyMatch(entry -> entry.data().length == 0));
+        }
+    }
+
+    @Test
     void linearizableReadsSurviveLeaderChangeWhenAllDisksAreFull() throws Exception {
         try (var cluster = startWithSmallPendingBytesLimit()) {
             for (var member : cluster.members.values()) {

@@ -219,6 +219,7 @@ final class MemberRequestsTest {
             var leader = cluster.leader();
             var successor = cluster.follower();
             var transport = new ReachabilityTransport(id -> id == successor.id());
+            long lastIndex = leader.state().status().lastIndex();
             var leadershipHandover = handover(leader.engine(), transport, 60_000_000_000L);
             var handoverThread = Thread.ofVirtual().start(() -> {
                 try {
@@ -232,6 +233,9 @@ final class MemberRequestsTest {
                 Thread.onSpinWait();
             }
             assertThat(successor.isLeader()).isTrue();
+            assertThat(successor.state().status().lastIndex())
+                    .as("no probe precedes the first entry of the new term")
+                    .isEqualTo(lastIndex + 1);
         }
     }
 

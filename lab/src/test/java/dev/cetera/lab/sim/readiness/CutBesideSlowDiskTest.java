@@ -2,13 +2,9 @@ package dev.cetera.lab.sim.readiness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
-import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.lab.sim.event.EventQueue;
 import dev.cetera.lab.sim.host.DiskCondition;
-import dev.cetera.lab.sim.host.Host;
 import dev.cetera.lab.sim.runner.SimCommand;
-import dev.cetera.node.Callback;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
@@ -30,22 +26,15 @@ class CutBesideSlowDiskTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void aFailedHandoverIsRepeatedOnlyAfterAPromptSync(long seed) throws Exception {
+    void theLeaderStaysUntilItsSuccessorsDiskIsRepaired(long seed) throws Exception {
         try (var cluster = withSlowWal(2, DiskCondition.SYNC_2500_MS, seed)) {
+            var leader = cluster.voters().getFirst();
             var slow = cluster.voters().get(2);
-            var leader =
-                    cluster.voters().stream().filter(Host::isLeader).findAny().orElseThrow();
             assertThat(cluster.runUntil(DURATION, () -> !leader.isLeader()))
                     .as("the leader changes")
                     .isFalse();
 
             slow.diskConditions.set(DiskCondition.FAST, DiskCondition.FAST);
-            leader.node()
-                    .put(
-                            PutRequest.newBuilder()
-                                    .setKey(ByteString.copyFromUtf8("key"))
-                                    .build(),
-                            Callback.noop());
 
             assertThat(cluster.runUntil(DURATION, slow::isLeader))
                     .as("the repaired member leads")
@@ -57,6 +46,7 @@ class CutBesideSlowDiskTest {
     @MethodSource("seeds")
     void theFormerLeaderPassesHealthIfWritesWouldDependOnTheSlowDisk(long seed) throws Exception {
         try (var cluster = withSlowWal(1, DiskCondition.SYNC_6_S, seed)) {
+            cluster.runFor(DURATION);
             var former = cluster.voters().getFirst();
             assertThat(former.isLeader()).isFalse();
             assertThat(former.state().health().current().probes().isHealthy()).isTrue();
@@ -69,7 +59,6 @@ class CutBesideSlowDiskTest {
         var cluster = new FaultyCluster(new FaultState(3, 0, faults, FaultState.Load.IDLE, seed));
         cluster.start();
         cluster.injectFaults();
-        cluster.runFor(DURATION);
         return cluster;
     }
 }
