@@ -7,9 +7,9 @@ import dev.cetera.lab.sim.readiness.FaultState.Load;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// What `/health` of etcd reports in a state. `HealthInteropTest` and `ProbesInteropTest` check the rules for disks on
-/// etcd 3.7. A slow backend, and syncs of 1.2 s under a steady load, count as a pass, although etcd's result varies.
-/// Immutable.
+/// What `/health` of etcd reports in a state, and whether its leader stays. `HealthInteropTest` and `ProbesInteropTest`
+/// check the rules of `/health` for disks on etcd 3.7. A slow backend, and syncs of 1.2 s under a steady load, count as
+/// a pass, although etcd's result varies. Immutable.
 public record EtcdHealth(FaultState state) {
     /// Returns whether a member with such a WAL passes.
     public static boolean acceptsWal(DiskCondition wal, Load load) {
@@ -48,6 +48,30 @@ public record EtcdHealth(FaultState state) {
     /// Returns whether a quorum passes under some leader, so that no supervisor restarts it.
     boolean keepsWrites() {
         return voters().anyMatch(leader -> !healthyUnder(leader).isEmpty());
+    }
+
+    /// Returns whether the first leader stays, because it and a quorum that it reaches exchange heartbeats in time.
+    /// A member whose WAL is full does not count: any entry ends its process.
+    boolean keepsLeader() {
+        var prompt = voters().filter(
+                        id -> !isCut(0, id) && !delaysHeartbeats(id) && state.wal(id) != DiskCondition.FULL)
+                .boxed()
+                .toList();
+        return prompt.contains(0) && prompt.size() > state.voters() / 2;
+    }
+
+    /// A member of etcd handles no heartbeat while it waits for a disk, which an idle one never does.
+    private boolean delaysHeartbeats(int member) {
+        return state.load() != Load.IDLE && !(isPrompt(state.wal(member)) && isPrompt(state.backend(member)));
+    }
+
+    static boolean isPrompt(DiskCondition disk) {
+        return disk == DiskCondition.FAST || disk == DiskCondition.SYNC_400_MS;
+    }
+
+    /// Returns whether the first leader stays, and has a quorum for a write.
+    boolean commitsUnderFirstLeader() {
+        return keepsLeader() && !healthyUnder(0).isEmpty();
     }
 
     /// Returns the voters that pass; none if that depends on where the leadership moves, or if a backend is so

@@ -7,8 +7,14 @@ import java.util.stream.Stream;
 /// A cluster with lasting faults. Member 0 leads when they begin, and the learners follow the voters. Immutable.
 ///
 /// @param faults at most one for each link and disk
-/// @param seed selects the release, the first leader and the order of events
-public record FaultState(int voters, int learners, List<Fault> faults, Load load, long seed) {
+/// @param hasPreVote whether the cluster has the latest release with PreVote, or 3.4 without it, as by default
+/// @param seed selects the first leader and the order of events
+public record FaultState(int voters, int learners, List<Fault> faults, Load load, boolean hasPreVote, long seed) {
+    /// Creates a state that has PreVote for two seeds in three.
+    public FaultState(int voters, int learners, List<Fault> faults, Load load, long seed) {
+        this(voters, learners, faults, load, seed % 3 != 0, seed);
+    }
+
     /// The fault of one link or disk.
     public sealed interface Fault {}
 

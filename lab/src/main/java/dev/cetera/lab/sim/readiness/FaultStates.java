@@ -20,7 +20,8 @@ public final class FaultStates {
     private FaultStates() {}
 
     /// Returns every state of three voters with at most `maxFaults` faults, and those in which the disks of both
-    /// followers, or of all members, are equal.
+    /// followers, or of all members, are equal. Each idle state comes with and without PreVote, and the others
+    /// have it.
     public static List<FaultState> ofThreeVoters(int maxFaults) {
         var combinations = new ArrayList<List<Fault>>(List.of(List.of()));
         for (var component : components(3)) {
@@ -40,9 +41,11 @@ public final class FaultStates {
             }
         }
         var states = new ArrayList<FaultState>();
+        long seed = 0;
         for (var faults : combinations) {
+            states.add(new FaultState(3, 0, faults, FaultState.Load.IDLE, false, seed));
             for (var load : FaultState.Load.values()) {
-                states.add(new FaultState(3, 0, faults, load, states.size()));
+                states.add(new FaultState(3, 0, faults, load, true, seed++));
             }
         }
         return states;

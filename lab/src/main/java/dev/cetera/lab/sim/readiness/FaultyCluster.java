@@ -80,6 +80,17 @@ final class FaultyCluster implements Host.Environment, Network.Tap, AutoCloseabl
         return hosts.subList(state.voters(), hosts.size());
     }
 
+    /// Returns whether a quorum of the voters agrees on a leader.
+    boolean hasLeader() {
+        return voters().stream()
+                .filter(Host::isLeader)
+                .anyMatch(leader -> voters().stream()
+                                .filter(host ->
+                                        host.isUp() && host.state().status().leader() == leader.memberId())
+                                .count()
+                        > state.voters() / 2);
+    }
+
     /// Starts all members, without faults.
     void start() throws Exception {
         for (int i = 0; i < state.voters(); i++) {
@@ -113,8 +124,6 @@ final class FaultyCluster implements Host.Environment, Network.Tap, AutoCloseabl
         var initialCluster = IntStream.range(0, members)
                 .mapToObj(i -> "m" + i + "=" + Host.peerUrl("m" + i))
                 .collect(Collectors.joining(","));
-        // As by default, only the later release has PreVote.
-        boolean isLatest = state.seed() % 3 != 0;
         int priority = hosts.size() < priorities.size() ? priorities.get(hosts.size()) : 0;
         var host = new Host(
                 name,
@@ -134,11 +143,11 @@ final class FaultyCluster implements Host.Environment, Network.Tap, AutoCloseabl
                         1,
                         0,
                         1_500_000,
-                        Clustering.DEFAULTS.withBeginning(beginning).withPreVote(isLatest),
+                        Clustering.DEFAULTS.withBeginning(beginning).withPreVote(state.hasPreVote()),
                         Retention.ALL,
                         ShrinkPolicy.DEFAULTS,
                         Settings.DEFAULTS
-                                .with("initial-cluster-release", isLatest ? "latest" : "3.4")
+                                .with("initial-cluster-release", state.hasPreVote() ? "latest" : "3.4")
                                 .with("leader-priority", String.valueOf(priority))),
                 new MemberClock(eventQueue, MemberClock.NOMINAL_RATE + random.nextInt(100)),
                 this,

@@ -33,10 +33,19 @@ import java.util.function.Function;
 /// - Stopping all voters that fail it ends no writes that etcd would have kept.
 /// - It passes wherever etcd's does. With a single fault that etcd's reports, it fails at some voter.
 ///
+/// Where etcd would keep its leader, failover must do no harm:
+///
+/// - The cluster is never without a leader for longer than an ordinary election takes. Without PreVote, that needs a
+///   prompt WAL at the leader: a member that it does not reach has voted for itself, so the leader's vote decides.
+/// - If etcd would commit, some voter completes all its recent writes.
+///
 /// Each kill gets a run of its own. Confined to one thread.
 public final class ReadinessSimulation {
     private static final long SETTLE_TIME = 20 * EventQueue.SECOND;
     private static final long REQUEST_TIMEOUT = 7 * EventQueue.SECOND;
+
+    /// Two election timeouts.
+    private static final long ELECTION_TIME = 2 * EventQueue.SECOND;
 
     /// The timeout of kubeadm's probes.
     private static final long PROBE_TIMEOUT = 15 * EventQueue.SECOND;
@@ -52,6 +61,7 @@ public final class ReadinessSimulation {
 
     private final FaultState state;
     private final FaultyCluster cluster;
+    private final EtcdHealth etcd;
 
     /// The writes since the middle of the settle time.
     private final Map<Host, List<Future<Boolean>>> recentWrites = new HashMap<>();
@@ -59,6 +69,7 @@ public final class ReadinessSimulation {
     private ReadinessSimulation(FaultState state, FaultyCluster cluster) {
         this.state = state;
         this.cluster = cluster;
+        this.etcd = new EtcdHealth(state);
     }
 
     /// Checks a state.
@@ -84,9 +95,9 @@ public final class ReadinessSimulation {
         if (state.load() != FaultState.Load.IDLE) {
             writePeriodically(0);
         }
-        cluster.runFor(SETTLE_TIME / 2);
+        settle(SETTLE_TIME / 2);
         recentWrites.clear();
-        cluster.runFor(SETTLE_TIME / 2);
+        settle(SETTLE_TIME / 2);
         var ready = passing(cluster.voters(), PROBE_TIMEOUT, node -> probe(node, "/readyz"));
         int tolerance = highestTolerance();
         var observed = "the voters " + ready + " are ready, and the tolerance is " + tolerance;
@@ -112,10 +123,20 @@ public final class ReadinessSimulation {
         return true;
     }
 
+    private void settle(long nanos) throws Exception {
+        boolean needsLeader = etcd.keepsLeader() && (state.hasPreVote() || EtcdHealth.isPrompt(state.wal(0)));
+        long end = cluster.eventQueue.now() + nanos;
+        while (cluster.eventQueue.now() < end) {
+            if (cluster.runUntil(end - cluster.eventQueue.now(), () -> needsLeader && !cluster.hasLeader())
+                    && !cluster.runUntil(ELECTION_TIME, cluster::hasLeader)) {
+                throw cluster.violation("the cluster stays without a leader, and etcd would keep its own");
+            }
+        }
+    }
+
     private void supervise() throws Exception {
         var voters = cluster.voters();
         var healthy = new ArrayList<>(passing(voters, PROBE_TIMEOUT, node -> probe(node, "/health")));
-        var etcd = new EtcdHealth(state);
         if (etcd.reportsSingleFault() && healthy.equals(voters)) {
             throw cluster.violation("all voters pass /health, and those of etcd would not");
         }
@@ -124,7 +145,12 @@ public final class ReadinessSimulation {
                     voters.stream().filter(host -> !healthy.contains(host)).toList();
             healthy.addAll(passing(failing, PROBE_TIMEOUT, node -> probe(node, "/health")));
         }
-        if (etcd.keepsWrites() && healthy.size() < voters.size() && commitsSteadily()) {
+        boolean restartsSome = etcd.keepsWrites() && healthy.size() < voters.size();
+        boolean commits = (restartsSome || etcd.commitsUnderFirstLeader()) && commitsSteadily();
+        if (etcd.commitsUnderFirstLeader() && !commits) {
+            throw cluster.violation("no voter completes its writes, and etcd would commit under its first leader");
+        }
+        if (restartsSome && commits) {
             voters.stream()
                     .filter(host -> host.isUp() && !healthy.contains(host))
                     .forEach(Host::kill);

@@ -29,6 +29,19 @@ class ReadinessSimulationTest {
     }
 
     @Test
+    void anIdleClusterKeepsALeaderWithACutLinkBesideASlowWal() {
+        var cut = new FaultState.Link(0, 1, FaultState.LinkCondition.CUT);
+        var states = FaultStates.ofThreeVoters(2).stream()
+                .filter(state ->
+                        state.load() == FaultState.Load.IDLE && state.faults().contains(cut))
+                .filter(state -> state.faults().contains(new FaultState.Wal(2, DiskCondition.SYNC_2500_MS))
+                        || state.faults().contains(new FaultState.Wal(2, DiskCondition.HUNG)))
+                .toList();
+        assertThat(states).extracting(FaultState::hasPreVote).containsExactly(false, true, false, true);
+        assertThat(states).noneMatch(ReadinessSimulationTest::stopsMembers);
+    }
+
+    @Test
     void readinessHoldsInLargerClusters() {
         check(LongStream.range(0, 4).mapToObj(FaultStates::sample).toList());
     }
