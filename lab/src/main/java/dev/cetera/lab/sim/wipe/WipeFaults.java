@@ -146,9 +146,11 @@ final class WipeFaults {
         }
         deposesNextLeader = false;
         long pauseNanos = 5 * EventQueue.SECOND;
-        isolate(leader, pauseNanos - EventQueue.SECOND);
+        // No message of the successor may wait for it.
+        long wipeNanos = pauseNanos - 500 * EventQueue.MILLISECOND;
+        isolate(leader, wipeNanos);
         leader.host.scheduler.pause(pauseNanos);
-        after(pauseNanos - 500 * EventQueue.MILLISECOND, () -> {
+        after(wipeNanos, () -> {
             var others = cluster.shuffledProcesses();
             others.remove(leader);
             if (!others.isEmpty() && wipe(others.getFirst(), cluster.within(400))) {
