@@ -21,13 +21,12 @@ final class RecoverCommandTest {
     /// The test takes the part of the member. The last row is a build that writes no result.
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            true  | {"failure":""}       | 0 | The member has restarted
-            true  | {"failure":"reason"} | 1 | the plan was not carried out: reason
-            true  | ''                   | 1 | recorded no result
-            false | ''                   | 0 | The member has restarted
+            {"failure":""}       | 0 | The member has restarted
+            {"failure":"reason"} | 1 | the plan was not carried out: reason
+            ''                   | 1 | recorded no result
             """)
-    void succeedsOnlyIfThePlanWasCarriedOut(
-            boolean writesResult, String stored, int code, String message, @TempDir Path directory) throws Exception {
+    void succeedsOnlyIfThePlanWasCarriedOut(String stored, int code, String message, @TempDir Path directory)
+            throws Exception {
         var memberDir = directory.resolve("member");
         var files = new RecoveryFiles(memberDir);
         try (var backend = Disk.real()
@@ -40,8 +39,7 @@ final class RecoverCommandTest {
                 Files.writeString(memberDir.resolve(RecoveryFiles.RESULT), stored);
             }
             files.writeResponse(
-                    Objects.requireNonNull(files.readRequest(Instant.now())),
-                    new RecoveryFiles.Response("plan", "", writesResult));
+                    Objects.requireNonNull(files.readRequest(Instant.now())), new RecoveryFiles.Response("plan", ""));
 
             var result = command.join();
             assertThat(result.code()).isEqualTo(code);

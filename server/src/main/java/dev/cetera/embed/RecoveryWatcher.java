@@ -136,7 +136,7 @@ final class RecoveryWatcher implements AutoCloseable {
         }
         try {
             files.deleteRequest();
-            files.writeResponse(request, new RecoveryFiles.Response(description, refusal, true));
+            files.writeResponse(request, new RecoveryFiles.Response(description, refusal));
         } finally {
             if (accepted) {
                 close();

@@ -70,7 +70,7 @@ public record PeerState(@Nullable MemberReport report, String error, String list
                 && (report.getClusterID() == 0 || report.getClusterID() == clusterId);
     }
 
-    /// Returns 0 if it is unknown. etcd and earlier builds report only the applied index.
+    /// Returns 0 if it is unknown. etcd reports only the applied index.
     public long commitIndex() {
         return report == null ? 0 : Math.max(report.getCommitIndex(), report.getAppliedIndex());
     }

@@ -67,9 +67,7 @@ public record RecoveryFiles(Path memberDir) {
     }
 
     /// The texts of a [RecoveryPlan].
-    ///
-    /// @param writesResult false for an earlier build, which writes no [#RESULT]
-    public record Response(String plan, String refusal, boolean writesResult) {}
+    public record Response(String plan, String refusal) {}
 
     /// What a plan needs of a member's flags while it is stopped. The paths are absolute. Each value may be empty.
     ///
@@ -138,17 +136,7 @@ public record RecoveryFiles(Path memberDir) {
     }
 
     public void writeResponse(Request request, Response response) throws IOException {
-        write(
-                RESPONSE,
-                Map.of(
-                        "time",
-                        request.time,
-                        "plan",
-                        response.plan,
-                        "refusal",
-                        response.refusal,
-                        "writesResult",
-                        response.writesResult));
+        write(RESPONSE, Map.of("time", request.time, "plan", response.plan, "refusal", response.refusal));
     }
 
     /// Returns and deletes the response to a request, or returns null if there is none yet.
@@ -158,10 +146,7 @@ public record RecoveryFiles(Path memberDir) {
             return null;
         }
         Files.deleteIfExists(memberDir.resolve(RESPONSE));
-        return new Response(
-                values.getProperty("plan", ""),
-                values.getProperty("refusal", ""),
-                Boolean.parseBoolean(values.getProperty("writesResult")));
+        return new Response(values.getProperty("plan", ""), values.getProperty("refusal", ""));
     }
 
     public boolean isInProgress() {

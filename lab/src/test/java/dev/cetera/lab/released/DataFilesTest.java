@@ -346,9 +346,8 @@ class DataFilesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"3d4bf894, 2026-12-31T12:54:53.928288160Z, false", "cf4599a7, 2027-01-02T05:52:40.551911341Z, true"})
-    void releasedRequestAndResponseOfARecoveryAreRead(String commit, Instant time, boolean writesResult)
-            throws Exception {
+    @CsvSource({"3d4bf894, 2026-12-31T12:54:53.928288160Z", "cf4599a7, 2027-01-02T05:52:40.551911341Z"})
+    void releasedRequestAndResponseOfARecoveryAreRead(String commit, Instant time) throws Exception {
         var released = RESOURCES.resolve(commit);
         var request = new RecoveryFiles.Request(time, true, 1_000_000_000);
         var files = new RecoveryFiles(directory);
@@ -364,7 +363,6 @@ class DataFilesTest {
         assertThat(files.readRequest(request.time())).isEqualTo(request);
         var response = Objects.requireNonNull(files.takeResponse(request));
         assertThat(response.plan()).contains("becomes the only member");
-        assertThat(response.writesResult()).isEqualTo(writesResult);
     }
 
     @Test

@@ -112,7 +112,7 @@ final class RecoverCommand {
                     throw new CommandException(ExitCode.ERROR, AWAITS_RESTART);
                 }
             }
-            var failure = response.writesResult() ? files.readFailure() : "";
+            var failure = files.readFailure();
             if (!failure.isEmpty()) {
                 throw new CommandException(ExitCode.ERROR, "the plan was not carried out: " + failure);
             }
