@@ -76,6 +76,7 @@ public final class VoteGuard {
     private final LogMarker marker;
     private final Consumer<State> store;
     private final MemberLists lists;
+    private final FirstEntriesCheck firstEntries;
     private final MemberHealth health;
     private final int electionTicks;
     private final long processId;
@@ -83,9 +84,6 @@ public final class VoteGuard {
 
     /// Its state is that of the marker once all changes are stored.
     private LogStatus log;
-
-    /// The index of the snapshot from which the member has started.
-    private final long snapshotIndex;
 
     /// The latest member list that shows the earlier run.
     private List<Member> formerList = List.of();
@@ -121,7 +119,8 @@ public final class VoteGuard {
         this.electionTicks = electionTicks;
         this.processId = processId;
         this.log = start.logStatus();
-        this.snapshotIndex = start.recovered().snapshot().index();
+        this.firstEntries = new FirstEntriesCheck(
+                start.recovered().lastIndex(), message -> lists.transport().send(List.of(message)));
         health.setLogStatus(log, null);
     }
 
@@ -138,8 +137,8 @@ public final class VoteGuard {
         }
         return switch (message) {
             case Message.VoteRequest request -> admitsCandidate(request);
-            case Message.Append append -> admitsLeader(append) && continuesRestore(append);
-            case Message.Heartbeat _, Message.InstallSnapshot _, Message.TimeoutNow _ -> admitsLeader(message);
+            case Message.Append _, Message.Heartbeat _, Message.InstallSnapshot _, Message.TimeoutNow _ ->
+                admitsLeader(message) && fitsFirstEntries(message);
             case Message.ReadIndexReply reply -> {
                 onConfirmation(reply);
                 yield false;
@@ -188,26 +187,16 @@ public final class VoteGuard {
         return false;
     }
 
-    /// Returns whether raft may compare an append with the log. The first entries of a restore equal those of a
-    /// bootstrap with the same flags, so raft would apply the entries of the old cluster to the restored backend.
-    /// The member therefore rejects them too. A leader with the restore then sends a snapshot, and any other one
-    /// its first entries.
-    private boolean continuesRestore(Message.Append append) {
-        if (!log.isRestoredAgain() || append.prevIndex() > snapshotIndex) {
-            return true;
-        }
-        if (append.prevIndex() == snapshotIndex) {
-            lists.transport()
-                    .send(List.of(
-                            new Message.AppendRejected(append.from(), memberId, append.term(), snapshotIndex, 0, 0)));
-        } else {
-            unrestoredLeader = append.from();
+    private boolean fitsFirstEntries(Message message) {
+        var verdict = firstEntries.check(log, message);
+        if (verdict == FirstEntriesCheck.Verdict.OTHER_HISTORY) {
+            unrestoredLeader = message.from();
             unrestoredLeaderTick = ticks;
             // The restored cluster may have the same leader and term.
-            peer(append.from()).confirmedTerm = 0;
+            peer(message.from()).confirmedTerm = 0;
             catchUpIndex = Long.MAX_VALUE;
         }
-        return false;
+        return verdict == FirstEntriesCheck.Verdict.PASS;
     }
 
     private Peer peer(long id) {

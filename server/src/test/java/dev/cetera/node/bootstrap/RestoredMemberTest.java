@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.config.Clustering;
+import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.node.StartException;
@@ -80,6 +81,19 @@ class RestoredMemberTest {
             cluster.awaitReady();
             assertThat(cluster.member("b").get("payment")).isEqualTo("value");
             assertAllVote(cluster);
+        }
+    }
+
+    @Test
+    void emptiedMemberWithItsFirstFlagsReceivesTheRestoredKeys() throws Exception {
+        try (var cluster = restored("a", "b", "c")) {
+            startAll(cluster);
+            cluster.write("key");
+            cluster.members.values().forEach(TestMember::kill);
+            var emptied = cluster.member("a");
+            emptied.disk = new FakeDisk(2);
+            startAll(cluster);
+            assertThat(emptied.get("restored")).isEqualTo("value");
         }
     }
 

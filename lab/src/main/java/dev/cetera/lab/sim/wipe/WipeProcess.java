@@ -183,15 +183,13 @@ final class WipeProcess implements Host.Environment {
         return host.start();
     }
 
-    /// An operator gives an initial member either its original flags or those of `member add`. The first would not
-    /// bring back a restored backend.
+    /// An operator gives an initial member either its original flags or those of `member add`.
     private void start() throws Exception {
         if (host.isUp() || cluster.now() < downUntil) {
             return;
         }
-        boolean lacksRestore = cluster.origin == WipeCluster.Origin.RESTORE && !isRestored;
         boolean isSole = cluster.origin == WipeCluster.Origin.SOLE_MEMBER;
-        boolean joins = !isInitial || lacksRestore || (isEmptied && cluster.oneIn(isSole ? 8 : 2));
+        boolean joins = !isInitial || (isEmptied && cluster.oneIn(isSole ? 8 : 2));
         clustering = clustering.withBeginning(joins ? Clustering.Beginning.JOIN : Clustering.Beginning.FOUND);
         initialCluster = joins ? cluster.currentCluster() : cluster.initialCluster();
         boolean bootstrapsAlone = isSole && isEmptied && !joins && !Wal.exists(host.disk(), Host.WAL_DIR);
