@@ -32,7 +32,6 @@ import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.raftpb.RaftCodec;
 import dev.cetera.recovery.LogStatus;
-import dev.cetera.recovery.RecoveryFiles;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Revision;
 import dev.cetera.snap.Snapshots;
@@ -130,7 +129,7 @@ public final class Bootstrap {
         try {
             var v2Deprecation = new V2Deprecation(config.settings());
             prepareDirectories(disk, config);
-            bootstrap.checkRestore();
+            RestoredBackend.prepare(disk, config, environment.peers());
             var result = Wal.exists(disk, config.effectiveWalDir())
                     ? bootstrap.restart(v2Deprecation)
                     : bootstrap.createMember();
@@ -149,21 +148,6 @@ public final class Bootstrap {
                 bootstrap.closeOpened();
             }
         }
-    }
-
-    private void checkRestore() throws IOException {
-        var restored = RestoredBackend.find(disk, config);
-        if (restored == null) {
-            return;
-        }
-        var duplicateCheck = DuplicateRestoreCheck.of(disk, config);
-        boolean isRecovery = ForceNewClusterGuard.hasFlag(config)
-                || disk.exists(config.memberDir().resolve(RecoveryFiles.REQUEST))
-                || disk.exists(config.memberDir().resolve(RecoveryFiles.ACCEPTED));
-        if (duplicateCheck != null && !isRecovery) {
-            duplicateCheck.run(environment.peers());
-        }
-        restored.placeWal();
     }
 
     private <T extends Closeable> T closeOnFailure(T file) {
@@ -252,13 +236,7 @@ public final class Bootstrap {
         new StartRelease(disk, config).record(initialState.release());
         environment.release().set(initialState.release());
         logMarker.store(initialState.logState());
-        if (initialState.bootstrapChanges().size() != 1) {
-            SoleStart.delete(disk, config.memberDir());
-        } else if (ForceNewClusterGuard.hasFlag(config)) {
-            SoleStart.DELIBERATE.write(disk, config.memberDir());
-        } else {
-            new SoleStart(environment.time().unixNanos(), "").write(disk, config.memberDir());
-        }
+        SoleStart.onNewWal(disk, config, initialState, environment.time().unixNanos());
         var metadata = new Wal.Metadata(initialState.memberId(), initialState.clusterId());
         var wal = closeOnFailure(Wal.create(disk, config.effectiveWalDir(), metadata, environment.walOptions()));
         var v2Store = new V2Store();
@@ -314,7 +292,6 @@ public final class Bootstrap {
     }
 
     private Result restart(V2Deprecation v2Deprecation) throws IOException {
-        checkSoleStart();
         var snapshot = snapshots.loadNewest(meta ->
                 Wal.isValidSnapshot(disk, config.effectiveWalDir(), new Wal.SnapshotMark(meta.index(), meta.term())));
         if (snapshot == null) {
@@ -355,6 +332,7 @@ public final class Bootstrap {
         var openedMachine = openStateMachine(backend, v2Store, members);
         boolean hasV2Content = v2Store.hasUserKeys();
         recovered = loadBackendMembership(recovered, openedMachine.machine());
+        SoleStart.onRestart(disk, config, memberId, recovered, openedMachine.machine());
         var versionEntries = new ArrayList<>(openedWal.selected());
         versionEntries.addAll(recovered.entries());
         environment
@@ -422,19 +400,6 @@ public final class Bootstrap {
                 logStatus,
                 remotes,
                 forced);
-    }
-
-    /// Refuses a directory that a bootstrap has made a second cluster, unless the operator insists.
-    private void checkSoleStart() throws IOException {
-        var soleStart = SoleStart.read(disk, config.memberDir());
-        if (soleStart == null || soleStart.equals(SoleStart.DELIBERATE)) {
-            return;
-        }
-        if (ForceNewClusterGuard.hasFlag(config)) {
-            SoleStart.DELIBERATE.write(disk, config.memberDir());
-        } else if (!soleStart.refusal().isEmpty()) {
-            throw new StartException(soleStart.refusal());
-        }
     }
 
     /// Stores what the files show of the log, before a commit erases the sign of another program.

@@ -6,7 +6,9 @@ import dev.cetera.disk.Disk;
 import dev.cetera.logs.Log;
 import dev.cetera.node.StartException;
 import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.PeerClient;
 import dev.cetera.recovery.LogStatus;
+import dev.cetera.recovery.RecoveryFiles;
 import dev.cetera.schema.Snapshot;
 import dev.cetera.snap.Snapshots;
 import dev.cetera.v2.V2Store;
@@ -59,7 +61,25 @@ public record RestoredBackend(
         }
     }
 
-    /// Returns whether a member has a WAL, or gets one from [#placeWal].
+    /// Readies a restored directory for its first start, and leaves any other as it is. Blocks.
+    ///
+    /// @throws StartException before any change, if the start would undo the restore or split its cluster
+    static void prepare(Disk disk, MemberConfig config, PeerClient peers) throws IOException {
+        var restored = find(disk, config);
+        if (restored == null) {
+            return;
+        }
+        var duplicateCheck = DuplicateRestoreCheck.of(disk, config);
+        boolean isRecovery = ForceNewClusterGuard.hasFlag(config)
+                || disk.exists(config.memberDir().resolve(RecoveryFiles.REQUEST))
+                || disk.exists(config.memberDir().resolve(RecoveryFiles.ACCEPTED));
+        if (duplicateCheck != null && !isRecovery) {
+            duplicateCheck.run(peers);
+        }
+        restored.placeWal();
+    }
+
+    /// Returns whether a member has a WAL, or gets one from [#prepare].
     public static boolean hasWal(Disk disk, MemberConfig config) {
         return Wal.exists(disk, config.effectiveWalDir())
                 || (Wal.exists(disk, defaultWalDir(config)) && find(disk, config) != null);
@@ -85,7 +105,7 @@ public record RestoredBackend(
     /// Moves the restored WAL to a `--wal-dir` that has none.
     ///
     /// @throws StartException if another WAL is there
-    void placeWal() throws IOException {
+    private void placeWal() throws IOException {
         var used = config.effectiveWalDir();
         var restored = defaultWalDir(config);
         boolean isLeftBehind = !used.equals(restored) && hasUnusedWal(restored);

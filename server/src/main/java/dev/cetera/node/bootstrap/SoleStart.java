@@ -1,7 +1,11 @@
 package dev.cetera.node.bootstrap;
 
 import com.google.gson.JsonObject;
+import dev.cetera.apply.StateMachine;
 import dev.cetera.disk.Disk;
+import dev.cetera.node.StartException;
+import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.raft.RecoveredState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -15,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 ///     `--force-new-cluster`
 /// @param refusal why the member must not start again, or empty
 public record SoleStart(long bootstrapUnixNanos, String refusal) {
-    public static final String FILE = "sole-start";
+    private static final String FILE = "sole-start";
 
     static final SoleStart DELIBERATE = new SoleStart(0, "");
 
@@ -40,11 +44,32 @@ public record SoleStart(long bootstrapUnixNanos, String refusal) {
         new JsonFile(disk, memberDir, FILE).write(json);
     }
 
-    /// Deletes the record of an earlier WAL.
-    static void delete(Disk disk, Path memberDir) throws IOException {
-        if (disk.exists(memberDir.resolve(FILE))) {
+    /// Replaces the record of any earlier WAL. Called before the new one is created.
+    static void onNewWal(Disk disk, MemberConfig config, InitialState state, long unixNanos) throws IOException {
+        var memberDir = config.memberDir();
+        if (state.bootstrapChanges().size() == 1) {
+            var record = ForceNewClusterGuard.hasFlag(config) ? DELIBERATE : new SoleStart(unixNanos, "");
+            record.write(disk, memberDir);
+        } else if (disk.exists(memberDir.resolve(FILE))) {
             disk.delete(memberDir.resolve(FILE));
             disk.syncDirectory(memberDir);
+        }
+    }
+
+    /// Refuses a directory that a bootstrap has made a second cluster, unless the operator has chosen that cluster:
+    /// with `--force-new-cluster`, or by adding members while etcd ran it.
+    static void onRestart(Disk disk, MemberConfig config, long memberId, RecoveredState recovered, StateMachine machine)
+            throws IOException {
+        var stored = read(disk, config.memberDir());
+        if (stored == null || stored.equals(DELIBERATE)) {
+            return;
+        }
+        if (ForceNewClusterGuard.hasFlag(config)) {
+            DELIBERATE.write(disk, config.memberDir());
+        } else if (!stored.refusal.isEmpty() && ForceNewCluster.isOnlyMemberInLog(memberId, recovered, machine)) {
+            throw new StartException(stored.refusal);
+        } else if (!stored.refusal.isEmpty()) {
+            DELIBERATE.write(disk, config.memberDir());
         }
     }
 

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,7 @@ final class UnlistedCallers {
     private final FormerCluster formerCluster;
     private final @Nullable SoleStart soleStart;
     private final Set<Long> admitted = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean isStopping = new AtomicBoolean();
 
     /// When the list of each caller was last requested.
     @GuardedBy("this")
@@ -126,7 +128,7 @@ final class UnlistedCallers {
         }
         if (yields()) {
             var _ = formerCluster.hasQuorum(view).thenAccept(hasQuorum -> {
-                if (hasQuorum && yields()) {
+                if (hasQuorum && yields() && isStopping.compareAndSet(false, true)) {
                     environment.readExecutor().execute(() -> stop(view));
                 }
             });

@@ -7,6 +7,7 @@ import dev.cetera.config.Clustering;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.node.Callback;
 import dev.cetera.node.StartException;
+import dev.cetera.node.bootstrap.SoleStart;
 import dev.cetera.node.engine.InMemoryCluster.TestMember;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -87,6 +88,20 @@ class UnlistedCallersTest {
             assertServesAndReportsASplit();
             first.stop();
         }
+    }
+
+    @Test
+    void refusalEndsIfEtcdHasAddedMembersSince() throws Exception {
+        cluster.member("b").stop();
+        cluster.member("c").stop();
+        first.start();
+        cluster.awaitReady();
+        cluster.join("d");
+        first.stop();
+        new SoleStart(0, "second cluster").write(first.disk, first.config.memberDir());
+        first.start();
+        cluster.awaitReady();
+        cluster.write("key");
     }
 
     @Test
