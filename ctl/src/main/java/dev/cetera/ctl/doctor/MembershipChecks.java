@@ -58,7 +58,8 @@ record MembershipChecks(StoppedMember stopped, Findings findings) {
         }
         if (isStale(row, member -> Set.copyOf(member.peerUrls()))) {
             report(Check.STALE_MEMBER_ROW, "its backend has old peer URLs for " + describe(row), repairRemedy());
-        } else if (isStale(row, Member::name) || isStale(row, member -> Set.copyOf(member.clientUrls()))) {
+        } else if (hasPublished(id)
+                && (isStale(row, Member::name) || isStale(row, member -> Set.copyOf(member.clientUrls())))) {
             findings.add(
                     Severity.WARNING,
                     Check.STALE_MEMBER_ROW,
@@ -87,6 +88,15 @@ record MembershipChecks(StoppedMember stopped, Findings findings) {
     private static String learnerMismatch(String record, Member member) {
         return "its " + record + " lists " + describe(member)
                 + (member.learner() ? " as a learner, but it is a voter" : " as a voter, but it is a learner");
+    }
+
+    /// The v2 store has a member's name and client URLs only once the member has served. The row of a restored or
+    /// an initial member has the name before that.
+    private boolean hasPublished(long id) {
+        return inNoConfiguration(configuration -> {
+            var member = configuration.v2Store().member(id);
+            return member != null && member.name().isEmpty();
+        });
     }
 
     private boolean isStale(Member row, Function<Member, Object> field) {
