@@ -22,6 +22,7 @@ import dev.cetera.wal.WalOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Objects;
 
 /// What etcd and etcdutl do to a stopped member's directory. Interoperability tests run the real programs.
 public final class OtherPrograms {
@@ -60,7 +61,7 @@ public final class OtherPrograms {
         }
         try (var bolt = Bolt.open(disk, config.backendFile(), BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
-            tx.bucket(Bucket.META.bytes())
+            Objects.requireNonNull(tx.bucket(Bucket.META.bytes()))
                     .put(
                             MetaKey.CONSISTENT_INDEX.bytes(),
                             ByteBuffer.allocate(8).putLong(entries.size()).array());

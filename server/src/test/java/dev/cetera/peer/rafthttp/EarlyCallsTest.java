@@ -8,6 +8,7 @@ import dev.cetera.peer.client.PeerUrl;
 import dev.cetera.version.Releases;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class EarlyCallsTest {
@@ -18,7 +19,7 @@ class EarlyCallsTest {
 
     private void call(long clusterId, long to) {
         calls.add(new RequestFactory(2, clusterId, URLS, Releases.NEWEST)
-                .stream(PeerUrl.parseAll(URLS).getFirst(), StreamType.MESSAGE, to)
+                .stream(Objects.requireNonNull(PeerUrl.parseAll(URLS)).getFirst(), StreamType.MESSAGE, to)
                         .headers());
     }
 
