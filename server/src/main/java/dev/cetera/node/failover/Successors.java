@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// Ranks the voters as the next leader: by their fitness, by the preferences of [PriorityPolicy], by whether they have
-/// the committed entries, and then as etcd does, by how long they have been connected. Confined to the "raft" loop.
+/// Ranks the voters as the next leader: by their fitness, by whether their last acknowledgment was in time, by the
+/// preferences of [PriorityPolicy], by whether they have the committed entries, and then as etcd does, by how long they
+/// have been connected. Confined to the "raft" loop.
 final class Successors {
     /// The ticks within which a healthy follower responds.
     private static final int PROMPT_TICKS = 2;
@@ -43,6 +44,7 @@ final class Successors {
         return links.peers().stream()
                 .filter(raft.confState().voters()::contains)
                 .sorted(Comparator.comparing(this::fitness)
+                        .thenComparing(links::wasLastAcknowledgmentLate)
                         .thenComparingInt(id -> -preferences.getOrDefault(id, 0))
                         .thenComparing(id -> raft.matchIndex(id) < commit)
                         .thenComparingLong(id -> transport.activeSince(id).orElse(Long.MAX_VALUE)))

@@ -205,6 +205,25 @@ class FailoverTest {
     }
 
     @Test
+    void aMemberWhoseLastSyncWasOverdueRanksLastAlsoWhenItIsIdle() throws Exception {
+        var ranking = leader.state().health().current().successors();
+        var slow = cluster.members.values().stream()
+                .filter(member -> member.id() == ranking.getFirst())
+                .findFirst()
+                .orElseThrow();
+        slow.stalledStages.add(Engine.Stage.WAL);
+        cluster.write("key");
+        cluster.advanceTime(3000);
+        slow.stalledStages.clear();
+        cluster.advanceTime(30_000);
+        assertThat(leader.state().health().current().successors()).isEqualTo(ranking.reversed());
+
+        cluster.write("key");
+        cluster.advanceTime(1000);
+        assertThat(leader.state().health().current().successors()).isEqualTo(ranking);
+    }
+
+    @Test
     void aLateAcknowledgmentOfTheProbeNeedsAnotherProbe() throws Exception {
         long lastIndex = leader.state().status().lastIndex();
         cluster.allowLinks(link -> link.from() == other || link.to() == other);
