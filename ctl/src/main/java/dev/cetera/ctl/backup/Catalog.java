@@ -110,7 +110,7 @@ public record Catalog(String location, List<Chain> chains, List<Marker> markers,
                 .map(change -> change.describe() + ", which the snapshot of " + base.time() + " lacks; "
                         + (change.kind() == AuthChange.Kind.ENABLED
                                 ? "the restored cluster admits anyone until 'auth enable'"
-                                : "repeat that in the restored cluster"))
+                                : "the restored cluster has the state before that change"))
                 .toList();
     }
 
