@@ -1,12 +1,17 @@
 package dev.cetera.node.bootstrap;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.Disk;
+import dev.cetera.entry.EntryPayload;
 import dev.cetera.logs.Log;
 import dev.cetera.node.StartException;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.PeerClient;
+import dev.cetera.raft.Entry;
+import dev.cetera.raft.EntryType;
 import dev.cetera.recovery.LogStatus;
 import dev.cetera.recovery.RecoveryFiles;
 import dev.cetera.schema.Snapshot;
@@ -16,6 +21,7 @@ import dev.cetera.wal.Wal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /// A restored backend to which no entry has been applied. It must start with the WAL of its restore: any other one
@@ -125,9 +131,34 @@ public record RestoredBackend(
         }
     }
 
-    /// An earlier restore can have the same IDs and snapshot, but this backend has then not run with its WAL.
+    /// An earlier restore can have the same IDs and snapshot, but this backend has then not run with its WAL. etcd
+    /// up to 3.4 leaves the consistent index as it is until the first write.
     private boolean isCopy(Path used, Path restored) throws IOException {
         return Wal.readMetadata(disk, used).equals(Wal.readMetadata(disk, restored))
-                && (isForeign ? hasUnusedWal(used) : Wal.isValidSnapshot(disk, used, mark));
+                && Wal.isValidSnapshot(disk, used, mark)
+                && !(isForeign && hasWrites(used));
+    }
+
+    private boolean hasWrites(Path dir) throws IOException {
+        var found = new AtomicBoolean();
+        var _ = Wal.read(disk, dir, mark, entry -> {
+            found.compareAndSet(false, isWrite(entry));
+            return entry.type() == EntryType.NORMAL
+                    ? new Entry(entry.term(), entry.index(), entry.type(), Entry.NO_DATA)
+                    : entry;
+        });
+        return found.get();
+    }
+
+    private static boolean isWrite(Entry entry) {
+        try {
+            return entry.type() == EntryType.NORMAL
+                    && EntryPayload.decode(entry.data()) instanceof EntryPayload.V3(var request)
+                    && !Members.isMembershipRequest(request)
+                    && !request.hasAuthenticate()
+                    && !(request.hasAlarm() && request.getAlarm().getAction() == AlarmRequest.AlarmAction.GET);
+        } catch (InvalidProtocolBufferException _) {
+            return true;
+        }
     }
 }

@@ -25,7 +25,8 @@ final class AbstentionReport {
                 .toList();
         if (isRestored) {
             return "waiting for the other voters, because it was restored under an ID that has run before (start those"
-                    + " that are down or, to restore the cluster, restore every member)";
+                    + " that are down or, to restore the cluster, restore every member; if the rest are lost for good,"
+                    + " stop this one and delete its member/lost-log)";
         }
         if (withData.isEmpty() || !others.stream().allMatch(voter -> lists.containsKey(voter.id()))) {
             return ELECTION + " (start the voters that are down or, if they are lost, run 'ceteractl cluster recover'"

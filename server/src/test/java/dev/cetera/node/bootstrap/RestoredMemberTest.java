@@ -137,6 +137,27 @@ class RestoredMemberTest {
     }
 
     @Test
+    void restoreBesideAVoterThatIsLostForGoodNamesItsRemedy() throws Exception {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
+            var first = cluster.member("a");
+            cluster.member("c").kill();
+            for (var member : List.of(first, cluster.member("b"))) {
+                restore(member, snapshot);
+                member.start();
+                cluster.advanceTime(3_000);
+            }
+            cluster.assertNoLeader();
+            assertThat(first.state().health().abstentionWait()).contains("delete its member/lost-log");
+
+            first.stop();
+            first.disk.delete(first.config.memberDir().resolve("lost-log"));
+            first.start();
+            cluster.awaitReady();
+            assertThat(first.get("restored")).isEqualTo("value");
+        }
+    }
+
+    @Test
     void restoredMemberNamesALeaderThatWasNotRestored() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var member = cluster.leader();
@@ -243,6 +264,7 @@ class RestoredMemberTest {
             }
             startAll(cluster);
             member.kill(); // before the backend has an entry
+            OtherPrograms.commitAsEtcd(member); // which up to 3.4 stores no index without a write
             startAll(cluster);
             cluster.write("key");
             member.stop();
