@@ -46,6 +46,11 @@ public record RecoveryFiles(Path memberDir) {
     /// Exists while a member counts as diverged from the majority.
     public static final String DIVERGED = "diverged";
 
+    /// A JSON object of a member that began its cluster alone. Its [#REFUSAL] is not empty if that is a second
+    /// cluster.
+    public static final String SOLE_START = "sole-start";
+
+    public static final String REFUSAL = "refusal";
     public static final String FAILURE = "failure";
 
     /// A snapshot of a volume cannot be told from the original, so a request also expires.

@@ -3,6 +3,7 @@ package dev.cetera.ctl.doctor;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.disk.Disk;
@@ -82,8 +83,19 @@ public record DataDirectory(Path path, Path wal) {
 
     /// Returns the contents of autopilot's file; empty if it has none.
     JsonObject autopilotState() {
+        return readJson("autopilot");
+    }
+
+    /// Returns whether its member has stopped because it had bootstrapped beside its running cluster.
+    boolean isSecondCluster() {
+        return readJson(RecoveryFiles.SOLE_START).get(RecoveryFiles.REFUSAL) instanceof JsonPrimitive refusal
+                && !refusal.getAsString().isEmpty();
+    }
+
+    private JsonObject readJson(String name) {
         try {
-            return JsonParser.parseString(Files.readString(path.resolve("member/autopilot")))
+            return JsonParser.parseString(
+                            Files.readString(path.resolve("member").resolve(name)))
                     .getAsJsonObject();
         } catch (IOException | JsonParseException | IllegalStateException _) {
             return new JsonObject();

@@ -89,6 +89,17 @@ final class DirectoryChecks {
     }
 
     private static void checkLog(StoppedMember member, Findings findings) {
+        if (member.directory().isSecondCluster()
+                && member.configuration().v2Store().members().size() == 1) {
+            findings.add(
+                    Severity.UNSAFE,
+                    Check.SPLIT_CLUSTER,
+                    member.name(),
+                    "has bootstrapped a second cluster after the loss of its data, as member/sole-start records; etcd"
+                            + " would rejoin the first one, and serve other keys than its members",
+                    "# To keep the new cluster, start it once with Cetera and --force-new-cluster. Otherwise:\n"
+                            + Remedies.replace(member.id(), Remedies.ADD_TEMPLATE));
+        }
         if (member.logStatus().abstains()) {
             findings.add(
                     Severity.UNSAFE,

@@ -6,6 +6,7 @@ import dev.cetera.disk.Disk;
 import dev.cetera.node.StartException;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.raft.RecoveredState;
+import dev.cetera.recovery.RecoveryFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 ///     `--force-new-cluster`
 /// @param refusal why the member must not start again, or empty
 public record SoleStart(long bootstrapUnixNanos, String refusal) {
-    private static final String FILE = "sole-start";
+    private static final String FILE = RecoveryFiles.SOLE_START;
 
     static final SoleStart DELIBERATE = new SoleStart(0, "");
 
@@ -32,7 +33,7 @@ public record SoleStart(long bootstrapUnixNanos, String refusal) {
                 .<Optional<SoleStart>>read(
                         json -> Optional.of(new SoleStart(
                                 json.get("bootstrapUnixNanos").getAsLong(),
-                                json.get("refusal").getAsString())),
+                                json.get(RecoveryFiles.REFUSAL).getAsString())),
                         Optional.empty())
                 .orElse(null);
     }
@@ -40,7 +41,7 @@ public record SoleStart(long bootstrapUnixNanos, String refusal) {
     public void write(Disk disk, Path memberDir) throws IOException {
         var json = new JsonObject();
         json.addProperty("bootstrapUnixNanos", bootstrapUnixNanos);
-        json.addProperty("refusal", refusal);
+        json.addProperty(RecoveryFiles.REFUSAL, refusal);
         new JsonFile(disk, memberDir, FILE).write(json);
     }
 

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Set;
 
 /// Selects the doctor's findings by which etcd could not start on a directory, would serve wrong data, or would vote
-/// with a lost log. The doctor
-/// also calls findings unsafe that only prevent a change of release, and these must not block the way back. Stateless.
+/// with a lost log. The doctor also calls findings unsafe that only prevent a change of release, and these must not
+/// block the way back. Stateless.
 final class Objections {
     private static final Set<String> PREVENT_START = Set.of(
             "directory-damaged",
@@ -34,6 +34,9 @@ final class Objections {
             "split-cluster",
             "alarm-corrupt");
 
+    /// Cetera records these in files that etcd ignores.
+    private static final Set<String> NEED_CETERA = Set.of("member-diverged", "member-emptied", "split-cluster");
+
     private Objections() {}
 
     /// Selects among the findings of a member's directory. A CORRUPT alarm objects only if it names this member.
@@ -41,8 +44,7 @@ final class Objections {
         var objections = new ArrayList<Finding>();
         for (var finding : findings) {
             if (preventsStart(finding, etcd)
-                    || finding.check().equals("member-diverged")
-                    || finding.check().equals("member-emptied")
+                    || NEED_CETERA.contains(finding.check())
                     || (finding.check().equals("alarm-corrupt")
                             && finding.member().equals(Doctor.memberName(directory)))) {
                 objections.add(finding);

@@ -28,6 +28,7 @@ class ObjectionsTest {
         "WARNING, auth-revision-mismatch, 3.5.16, false, true",
         "UNSAFE, member-diverged, 3.5.16, true, false",
         "UNSAFE, member-emptied, 3.5.16, true, false",
+        "UNSAFE, split-cluster, 3.5.16, true, true",
         "UNSAFE, hash-mismatch, 3.5.16, false, true"
     })
     void onlyWhatEtcdCannotServePreventsTheWayBack(
