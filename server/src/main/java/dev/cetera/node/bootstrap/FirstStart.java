@@ -1,5 +1,6 @@
 package dev.cetera.node.bootstrap;
 
+import dev.cetera.config.Clustering;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.disk.LockKind;
@@ -7,6 +8,7 @@ import dev.cetera.disk.OpenMode;
 import dev.cetera.logs.Log;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.raft.EntryType;
+import dev.cetera.recovery.LogStatus;
 import dev.cetera.wal.Wal;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -76,7 +78,12 @@ public final class FirstStart {
     public void removeFilesIfUnused() {
         try {
             var replay = Wal.read(disk, config.effectiveWalDir(), Wal.SnapshotMark.NONE);
-
+            // An only initial member that has joined its callers would bootstrap once they no longer call.
+            if (replay.entries().isEmpty()
+                    && config.clustering().beginning() == Clustering.Beginning.FOUND
+                    && LogStatus.State.read(disk, config.memberDir()) == LogStatus.State.LOST) {
+                return;
+            }
             long vote = replay.hardState().vote();
             // The entries of term 1 are those that every initial member derives from its flags.
             if ((vote == 0 || vote == replay.metadata().nodeId())

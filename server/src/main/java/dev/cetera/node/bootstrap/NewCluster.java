@@ -93,7 +93,7 @@ final class NewCluster {
                 if (view.isPresent() && RemoteCluster.await(former.hasQuorum(view.get()), CALLER_TIMEOUT_NANOS)) {
                     LOG.warning("joining the running cluster " + MemberId.text(bootstrap.clusterId())
                             + " instead of a bootstrap, because member " + MemberId.text(bootstrap.memberId())
-                            + " has run in it");
+                            + " has run in it. Set --initial-cluster-state=existing before you delete this directory");
                     return new ExistingCluster(config, environment).join(bootstrap.memberId(), view.get());
                 }
             } catch (PeerException _) {

@@ -7,6 +7,7 @@ import dev.cetera.config.Clustering;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.node.Callback;
 import dev.cetera.node.StartException;
+import dev.cetera.node.bootstrap.FirstStart;
 import dev.cetera.node.bootstrap.SoleStart;
 import dev.cetera.node.engine.InMemoryCluster.TestMember;
 import java.util.List;
@@ -63,6 +64,22 @@ class UnlistedCallersTest {
         assertThat(first.node().report().getAbstains()).isTrue();
         cluster.awaitReady();
         assertThat(first.get("old")).isEqualTo("value");
+    }
+
+    @Test
+    void failedStartAsAnEmptiedMemberLeavesADirectoryThatCannotBootstrap() throws Exception {
+        var firstStart = new FirstStart(first.disk, first.config);
+        cluster.callsEarly = true;
+        first.start();
+        first.stop();
+        firstStart.removeFilesIfUnused();
+
+        cluster.callsEarly = false;
+        cluster.partition(first);
+        first.start();
+        cluster.advanceTime(10_000);
+        assertThat(first.isLeader()).isFalse();
+        assertThat(first.state().health().abstentionWait()).contains("lost its data");
     }
 
     @Test
