@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// Finds the cluster in which a member's ID has run before, through a peer that calls it. That is the only way for a
-/// member whose `--initial-cluster` names no other. Immutable; no method blocks, and no future fails.
+/// member whose `--initial-cluster` names no other. Immutable; no method blocks.
 public record FormerCluster(PeerClient peers, long clusterId, long memberId) {
     /// Fetches the member list of a caller from the first of its URLs that responds for this cluster.
     public CompletableFuture<Optional<ClusterView>> viewOf(List<String> peerUrls) {
@@ -20,6 +20,25 @@ public record FormerCluster(PeerClient peers, long clusterId, long memberId) {
                     : peers.members(url)
                             .handle((view, _) ->
                                     Optional.ofNullable(view).filter(other -> other.clusterId() == clusterId)));
+        }
+        return result;
+    }
+
+    /// Returns whether a caller's cluster has removed one of these members, none of which it lists. Fails if the
+    /// caller responds at none of its URLs.
+    public CompletableFuture<Boolean> hasRemovedAny(List<String> peerUrls, List<Long> ids) {
+        var result = CompletableFuture.completedFuture(false);
+        for (long id : ids) {
+            result = result.thenCompose(
+                    found -> found ? CompletableFuture.completedFuture(true) : hasRemoved(peerUrls, id));
+        }
+        return result;
+    }
+
+    private CompletableFuture<Boolean> hasRemoved(List<String> peerUrls, long id) {
+        var result = peers.hasRemoved(peerUrls.getFirst(), id);
+        for (var url : peerUrls.subList(1, peerUrls.size())) {
+            result = result.exceptionallyCompose(_ -> peers.hasRemoved(url, id));
         }
         return result;
     }

@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -29,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 /// histories for equal, because their terms and indexes are.
 ///
 /// It concerns an only voter, and a member with a [SoleStart]. A caller that such a member does not list is admitted if
-/// their member lists have another member in common: this one only lags then. Members that are added get new IDs, so
-/// two histories never have one.
+/// it lists or has removed one of that member's peers: the member only lags then. Members that are added get new IDs,
+/// so two histories have no other one in common.
 ///
 /// Thread-safe; no method blocks.
 final class UnlistedCallers {
@@ -108,16 +109,29 @@ final class UnlistedCallers {
     }
 
     private void onMemberList(long caller, List<String> urls, ClusterView view) {
-        var membership = state.membership();
-        var ids = view.members().stream().map(Member::id).toList();
-        if (ids.stream().anyMatch(id -> id != state.memberId() && membership.member(id) != null)) {
-            if (admitted.size() < MAX_CALLERS) {
+        var listed = view.members().stream().map(Member::id).toList();
+        var others = otherIds(state.membership());
+        var isOfThisHistory = others.stream().anyMatch(listed::contains)
+                ? CompletableFuture.completedFuture(true)
+                : formerCluster.hasRemovedAny(urls, others);
+        var _ = isOfThisHistory.thenAccept(isAdmitted -> {
+            if (!isAdmitted && others.equals(otherIds(state.membership()))) {
+                onOtherHistory(caller, urls, view);
+            } else if (isAdmitted && admitted.size() < MAX_CALLERS) {
                 admitted.add(caller);
             }
-            return;
-        }
+        });
+    }
+
+    private List<Long> otherIds(Membership membership) {
+        return membership.ids().stream().filter(id -> id != state.memberId()).toList();
+    }
+
+    private void onOtherHistory(long caller, List<String> urls, ClusterView view) {
         // Either list may be an old one that its member replays.
-        if (!ids.contains(caller) || !formerCluster.hasRunIn(view) || isReplaying(membership)) {
+        if (view.members().stream().noneMatch(member -> member.id() == caller)
+                || !formerCluster.hasRunIn(view)
+                || isReplaying(state.membership())) {
             return;
         }
         if (formerMembers.onSplit(caller, environment.time().nanos())) {
@@ -170,7 +184,8 @@ final class UnlistedCallers {
 
     private String rejoinSteps() {
         var config = state.config();
-        return "move " + config.memberDir() + (config.walDir() == null ? "" : " and " + config.effectiveWalDir())
+        return "set --initial-cluster-state=existing, move " + config.memberDir()
+                + (config.walDir() == null ? "" : " and " + config.effectiveWalDir())
                 + " aside, run 'member remove " + MemberId.text(state.memberId()) + "' and 'member add' in that"
                 + " cluster, and start with the settings that it prints";
     }

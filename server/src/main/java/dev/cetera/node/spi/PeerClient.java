@@ -188,6 +188,11 @@ public interface PeerClient {
     /// Fetches the cluster's ID and members. Called before this member has an ID of its own.
     CompletableFuture<ClusterView> members(String peerUrl);
 
+    /// Returns whether the cluster of the member at a URL has removed an ID, which it must not list.
+    default CompletableFuture<Boolean> hasRemoved(String peerUrl, long memberId) {
+        return CompletableFuture.failedFuture(new PeerException("this client cannot query removals"));
+    }
+
     /// Renews a lease on the leader. The result is the remaining TTL in seconds, or 0 if the lease does not exist.
     CompletableFuture<Long> renew(Member leader, long lease, ForwarderTerm forwarder);
 

@@ -29,6 +29,8 @@ import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.recovery.PortProbe;
 import dev.cetera.tls.ClientTls;
+import dev.cetera.version.Releases;
+import dev.cetera.version.VersionPolicy;
 import io.netty.handler.codec.http.HttpMethod;
 import java.io.IOException;
 import java.util.List;
@@ -193,6 +195,25 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
                         + (cluster == null ? "" : cluster) + "\": invalid syntax");
             }
         });
+    }
+
+    /// The member list omits removed members. A request for the stream of one gets 410, and that of any other ID
+    /// that is not listed 404, also from etcd.
+    @Override
+    public CompletableFuture<Boolean> hasRemoved(String peerUrl, long memberId) {
+        var versions = Map.of(
+                "X-Server-Version", Releases.OLDEST.text(), "X-Min-Cluster-Version", VersionPolicy.MIN_CLUSTER.text());
+        return http.execute(new PeerHttpClient.Call(
+                        HttpMethod.GET,
+                        peerUrl,
+                        "/raft/stream/message/" + MemberId.text(memberId),
+                        "",
+                        ByteString.EMPTY,
+                        clusterId.getAsLong(),
+                        MAX_SMALL_RESPONSE,
+                        MEMBERS_TIMEOUT_NANOS,
+                        versions))
+                .thenApply(reply -> reply.status() == 410);
     }
 
     // Requests to the leader

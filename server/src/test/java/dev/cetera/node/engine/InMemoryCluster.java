@@ -721,6 +721,16 @@ public final class InMemoryCluster implements AutoCloseable {
         }
 
         @Override
+        public CompletableFuture<Boolean> hasRemoved(String peerUrl, long memberId) {
+            return members.values().stream()
+                    .filter(member -> member.engine != null && member.peerUrl.equals(peerUrl))
+                    .findFirst()
+                    .map(member -> CompletableFuture.completedFuture(
+                            member.state().membership().isRemoved(memberId)))
+                    .orElseGet(this::noResponse);
+        }
+
+        @Override
         public CompletableFuture<Long> renew(Member leader, long leaseId, ForwarderTerm forwarder) {
             leaseRequests++;
             var testMember = reachable(leader);

@@ -130,6 +130,13 @@ public final class SimPeerClient implements PeerClient {
     }
 
     @Override
+    public CompletableFuture<Boolean> hasRemoved(String peerUrl, long memberId) {
+        return send(
+                peerUrl,
+                (peer, response) -> response.complete(peer.state().membership().isRemoved(memberId)));
+    }
+
+    @Override
     public CompletableFuture<Long> renew(Member leader, long lease, ForwarderTerm forwarder) {
         return send(
                 leader.peerUrls().getFirst(),
