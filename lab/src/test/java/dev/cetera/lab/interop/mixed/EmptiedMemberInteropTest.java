@@ -121,7 +121,8 @@ class EmptiedMemberInteropTest {
         var cetera = CETERA.withFlags("--initial-cluster-release=" + release);
         var cluster = scope.closing(Cluster.of(scope.directory(), 3));
         for (var member : cluster.members()) {
-            launchAndAwait(cluster, member, cetera, "starting server");
+            member.launch(cetera);
+            cluster.eventually("its start", () -> member.logFrom(0).contains("starting server"));
             member.kill();
             assertThat(member.dataDir().resolve("member/new-log")).exists();
         }
