@@ -50,6 +50,10 @@ public final class MemberHealth {
         splitPeers = peers;
     }
 
+    public List<Long> splitPeers() {
+        return splitPeers;
+    }
+
     /// Records whether the member's log is complete.
     ///
     /// @param wait what a member that abstains waits for, as the end of the sentence "The member is ..."; null

@@ -86,7 +86,14 @@ public record RecoveryPlan(MemberReport self, List<Member> members, Map<Long, Pe
                 .filter(member -> !member.learner() && (voters == 2 || !abstains(member)))
                 .count();
         if (2 * surviving > voters) {
-            return surviving + " of " + voters + " voters have their data, which is a quorum; no recovery is needed";
+            return survivors().stream()
+                    .filter(member ->
+                            requireNonNull(report(member)).getSplitIDsList().contains(self.getID()))
+                    .findFirst()
+                    .map(member ->
+                            name(member) + " runs a second cluster with this ID; to recover this member, stop that one")
+                    .orElse(surviving + " of " + voters
+                            + " voters have their data, which is a quorum; no recovery is needed");
         }
         var unknownVoters = members.stream()
                 .filter(member -> !member.learner() && stateOf(member).mayBeRunning())

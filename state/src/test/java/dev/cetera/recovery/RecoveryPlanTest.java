@@ -36,6 +36,7 @@ class RecoveryPlanTest {
     @Test
     void refusesIfAQuorumOrABetterSurvivorMayExist() {
         assertThat(plan(3, running(2)).refusal()).contains("2 of 3 voters");
+        assertThat(plan(2, running(2).addSplitIDs(1)).refusal()).contains("m2", "runs a second cluster");
         assertThat(plan(5, running(2).setLeader(3)).refusal()).contains("has a leader");
         assertThat(plan(5, running(2).setCommitIndex(101)).refusal()).contains("m2", "more advanced");
         assertThat(plan(3, running(9)).refusal()).contains("outdated");

@@ -117,6 +117,7 @@ public final class Observer {
                 .setStarting(!isPublished.getAsBoolean())
                 .setStalled(isBehind.getAsBoolean() || health.hasStalledDisk())
                 .addAllFaults(state.health().faults())
+                .addAllSplitIDs(state.health().splitPeers())
                 .addAllStalledIDs(health.stalledMembers())
                 .addAllUnreliableIDs(health.unreliableMembers())
                 .addAllCutLinkIDs(health.cutLinks())

@@ -138,7 +138,8 @@ final class UnlistedCallers {
             LOG.error("member " + MemberId.text(caller) + " at " + Log.sanitize(String.join(",", urls))
                     + " belongs to a second cluster with this ID, in which this member has run too. Its messages are"
                     + " ignored. If that cluster was given up, stop its members. If it has the right data, "
-                    + rejoinSteps());
+                    + rejoinSteps() + ". If it has no quorum without this member, stop this one, and first run"
+                    + " 'ceteractl cluster recover' there");
         }
         if (yields()) {
             var _ = formerCluster.hasQuorum(view).thenAccept(hasQuorum -> {
