@@ -6,16 +6,12 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Directories;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.lab.interop.Ceteractl;
-import dev.cetera.lab.interop.CommandLines;
-import dev.cetera.lab.interop.CommandLines.Line;
 import dev.cetera.lab.tier.Variants;
 import dev.cetera.testkit.TestScope;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -33,25 +29,19 @@ class RestoreMistakesInteropTest {
         return scope.directory().resolve("backup.db");
     }
 
-    /// Saves a snapshot in which `state` is `good`, changes that key, and stops the member.
+    /// Saves a snapshot in which `state` is `good`, changes that key, and kills the member.
     private void saveAndSpoil(Member member) throws Exception {
         var ctl = Ceteractl.forMember(member);
         ctl.runOk("put state good");
         ctl.runOk("snapshot save " + backup());
         ctl.runOk("put state bad");
-        member.terminate();
+        member.kill();
     }
 
     private void restore(String tool, Member member, String flags) throws Exception {
         Directories.delete(member.dataDir());
         var arguments = "snapshot restore " + backup() + " --data-dir=" + member.dataDir() + flags;
-        if (tool.equals("ceteractl")) {
-            Ceteractl.OFFLINE.runOk(arguments);
-        } else {
-            var etcdutl = List.of(ReferencePrograms.path("etcdctl-3.7", tool).toString());
-            var result = new CommandLines("", scope.directory()).runProcess(etcdutl, Map.of(), Line.of(arguments));
-            assertThat(result.code()).as(result.err()).isZero();
-        }
+        RestoreTool.run(tool, scope.directory(), arguments);
     }
 
     private static void assertRestored(Member member) {

@@ -6,10 +6,7 @@ import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Directories;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.lab.interop.Ceteractl;
-import dev.cetera.lab.interop.CommandLines;
-import dev.cetera.lab.interop.CommandLines.Line;
 import dev.cetera.testkit.TestScope;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -311,13 +308,7 @@ class RestoreProceduresInteropTest {
     }
 
     private void runTool(String arguments) throws Exception {
-        if (tool.equals("ceteractl")) {
-            Ceteractl.OFFLINE.runOk(arguments);
-        } else {
-            var etcdutl = List.of(ReferencePrograms.path("etcdctl-3.7", tool).toString());
-            var result = new CommandLines("", scope.directory()).runProcess(etcdutl, Map.of(), Line.of(arguments));
-            assertThat(result.code()).as(result.err()).isZero();
-        }
+        RestoreTool.run(tool, scope.directory(), arguments);
     }
 
     /// Every member has just the snapshot's keys. A new write reaches them all, so they are one cluster.
