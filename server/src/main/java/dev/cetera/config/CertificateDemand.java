@@ -24,19 +24,30 @@ public final class CertificateDemand {
         this.side = side;
     }
 
-    /// Returns the CA flags that alone make their listeners require certificates, which they do not at release 3.3.
+    /// Returns whether this side's TLS listeners require a certificate. The listeners and every check ask here.
+    ///
+    /// A caller without a certificate would bypass a list of names or a CRL, so these make a trusted CA suffice at
+    /// every release.
+    ///
+    /// @param caSuffices whether a trusted CA alone requires certificates, as it does from release 3.4 on
+    public boolean requiresCertificates(boolean caSuffices) {
+        return has(side.clientCertAuth)
+                || has(side.caFile)
+                || has(MemberSetting.CLUSTER_CA)
+                || (has(side.trustedCaFile) && (caSuffices || hasNames() || has(side.crlFile)));
+    }
+
+    /// Returns whether only a trusted CA makes the listeners require certificates, which it does not at release 3.3.
+    public boolean hasCaOnly() {
+        return hasTlsListener() && requiresCertificates(true) && !requiresCertificates(false);
+    }
+
+    /// Returns the CA flags of the sides that [have nothing else][#hasCaOnly].
     public static List<String> caOnlyFlags(Settings settings) {
         return Stream.of(TlsSide.CLIENT, TlsSide.PEER)
                 .filter(side -> new CertificateDemand(settings, side).hasCaOnly())
                 .map(side -> "--" + side.trustedCaFile.name())
                 .toList();
-    }
-
-    private boolean hasCaOnly() {
-        return hasTlsListener()
-                && has(side.trustedCaFile)
-                && !has(side.caFile)
-                && demands().isEmpty();
     }
 
     /// Returns a warning if a listener requires certificates that etcd 3.3 does not require with these settings.
@@ -53,12 +64,6 @@ public final class CertificateDemand {
                         "with " + names + ", every " + side.role + " needs a certificate, unlike in etcd 3.3; set "
                                 + spelling.apply(side.clientCertAuth.name()) + " to confirm that, or remove " + names)
                 : Optional.empty();
-    }
-
-    /// Returns whether a list of names or of revoked certificates is set. A caller without a certificate would bypass
-    /// it, so the listeners then require one at every release.
-    public boolean isRestricted() {
-        return hasNames() || has(side.crlFile);
     }
 
     boolean hasNames() {

@@ -138,13 +138,11 @@ final class IgnoredDemands {
     private static boolean requiresCertificates(Settings settings, TlsSide side) {
         var actual = new CertificateDemand(settings, side);
         var release = Objects.requireNonNull(Releases.byName(settings.get(MemberSetting.INITIAL_CLUSTER_RELEASE)));
-        boolean caSuffices = !settings.isSet(MemberSetting.INITIAL_CLUSTER_RELEASE)
-                || Feature.TRUSTED_CA_REQUIRES_CERTS.in(release)
-                || actual.isRestricted()
-                || !actual.has(side.trustedCaFile)
-                || actual.has(side.caFile);
-        return actual.has(side.clientCertAuth)
-                || (actual.hasCa() && caSuffices && (side == TlsSide.PEER || actual.hasTlsListener()));
+        boolean caSuffices =
+                !settings.isSet(MemberSetting.INITIAL_CLUSTER_RELEASE) || Feature.TRUSTED_CA_REQUIRES_CERTS.in(release);
+        // Without a TLS listener for clients, their CA file serves only to dial.
+        return actual.requiresCertificates(caSuffices)
+                && (actual.has(side.clientCertAuth) || side == TlsSide.PEER || actual.hasTlsListener());
     }
 
     private static String remedy(Demand demand, Settings settings, UnaryOperator<String> spelling) {

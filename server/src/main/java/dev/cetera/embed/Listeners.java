@@ -2,6 +2,7 @@ package dev.cetera.embed;
 
 import dev.cetera.api.ceterapb.ClusterCaStatus;
 import dev.cetera.ca.Port;
+import dev.cetera.config.CertificateDemand;
 import dev.cetera.config.Config;
 import dev.cetera.config.FeatureGate;
 import dev.cetera.config.MemberSetting;
@@ -183,11 +184,9 @@ public final class Listeners {
 
     /// Returns whether every peer URL admits only callers with a verified certificate.
     boolean verifiesPeers() {
-        boolean requiresCertificate = memberCertificates != null
-                || TlsSettings.forListener(config, TlsSide.PEER, peerTlsConfig).demand()
-                || !peerTlsConfig.authority().isEmpty()
-                || (!peerTlsConfig.trust().isEmpty() && trustedCaRequiresCerts.getAsBoolean());
-        return requiresCertificate && config.addresses().listenPeer().stream().allMatch(Url::isSecure);
+        return new CertificateDemand(config.settings(), TlsSide.PEER)
+                        .requiresCertificates(trustedCaRequiresCerts.getAsBoolean())
+                && config.addresses().listenPeer().stream().allMatch(Url::isSecure);
     }
 
     List<MuxListener.Address> peerAddresses() throws IOException {
@@ -202,12 +201,11 @@ public final class Listeners {
             }
             if (url.isSecure() && tls == null) {
                 var names = TlsSettings.peerNames(config);
-                var tlsConfig = TlsSettings.forListener(config, TlsSide.PEER, peerTlsConfig);
                 tls = memberCertificates != null
                         ? memberCertificates.server(Port.PEER, policy, names)
                         : openServerTls(
                                 TlsSide.PEER,
-                                tlsConfig,
+                                peerTlsConfig,
                                 url,
                                 new ServerTls.Rules(names, config.security().peerAddress()));
             }
@@ -296,10 +294,9 @@ public final class Listeners {
         var tls = clientTls;
         if (tls == null) {
             var names = TlsSettings.clientNames(config);
-            var tlsConfig = TlsSettings.forListener(config, TlsSide.CLIENT, clientTlsConfig);
             tls = memberCertificates != null
                     ? memberCertificates.server(Port.CLIENT, policy, names)
-                    : openServerTls(TlsSide.CLIENT, tlsConfig, url, new ServerTls.Rules(names, Config.PeerAddress.ANY));
+                    : openServerTls(TlsSide.CLIENT, clientTlsConfig, url, new ServerTls.Rules(names, Config.PeerAddress.ANY));
             tls = tls.withObserver(seenCertificates::onConnect);
             clientTls = tls;
         }
@@ -381,14 +378,14 @@ public final class Listeners {
             throw new IOException(
                     "cannot listen on TLS for " + url.address() + ": KeyFile and CertFile are not presented");
         }
-        var tls = ServerTls.open(tlsConfig, policy, rules);
-        var enforcingConfig = TlsSettings.withClientCertAuth(tlsConfig);
-        if (!enforcingConfig.equals(tlsConfig) && tlsConfig.authority().isEmpty()) {
-            sidesWithCaOnly.add(side);
+        var demand = new CertificateDemand(config.settings(), side);
+        var tls = ServerTls.open(TlsSettings.forListener(tlsConfig, demand.requiresCertificates(false)), policy, rules);
+        if (!demand.hasCaOnly()) {
+            return tls;
         }
-        return enforcingConfig.equals(tlsConfig)
-                ? tls
-                : tls.withOverride(trustedCaRequiresCerts, ServerTls.open(enforcingConfig, policy, rules));
+        sidesWithCaOnly.add(side);
+        return tls.withOverride(
+                trustedCaRequiresCerts, ServerTls.open(TlsSettings.forListener(tlsConfig, true), policy, rules));
     }
 
     private static void warnIfTlsIgnored(String kind, Url url, Config.Tls tlsConfig, String consequence, String flag) {

@@ -1,6 +1,5 @@
 package dev.cetera.embed;
 
-import dev.cetera.config.CertificateDemand;
 import dev.cetera.config.Config;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.config.TlsSide;
@@ -57,17 +56,16 @@ final class TlsSettings {
         return new AllowedNames(commonNames, hostnames);
     }
 
-    /// Returns the settings of a listener at release 3.3, where a trusted CA alone requires no certificate.
-    static Config.Tls forListener(Config config, TlsSide side, Config.Tls tls) {
-        return new CertificateDemand(config.settings(), side).isRestricted() ? withClientCertAuth(tls) : tls;
-    }
-
-    /// Returns TLS settings that require client certificates if a trusted CA is set.
-    static Config.Tls withClientCertAuth(Config.Tls tls) {
-        return tls.trust().isEmpty()
-                ? tls
-                : new Config.Tls(
-                        tls.certificate(), tls.key(), tls.authority(), tls.trust(), tls.revoked(), true, tls.auto());
+    /// Returns the settings of a listener that does or does not require certificates.
+    static Config.Tls forListener(Config.Tls tls, boolean requiresCertificates) {
+        return new Config.Tls(
+                tls.certificate(),
+                tls.key(),
+                tls.authority(),
+                tls.trust(),
+                tls.revoked(),
+                requiresCertificates,
+                tls.auto());
     }
 
     /// Returns the TLS settings for outgoing connections, with the separate client certificate if one is

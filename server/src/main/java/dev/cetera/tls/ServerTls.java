@@ -63,7 +63,7 @@ public final class ServerTls {
         this.rules = rules;
     }
 
-    /// Loads the TLS files.
+    /// Loads the TLS files. Only [Config.Tls#demand] makes the listener require certificates.
     public static ServerTls open(Config.Tls tlsConfig, TlsPolicy policy, Rules rules) throws TlsException {
         return open(tlsConfig, policy, rules, InstantSource.system());
     }
@@ -72,7 +72,7 @@ public final class ServerTls {
     static ServerTls open(Config.Tls tlsConfig, TlsPolicy policy, Rules rules, InstantSource clock)
             throws TlsException {
         var revocations = RevocationList.open(tlsConfig.revoked());
-        var auth = SslContexts.requiresClientCertificate(tlsConfig) ? ClientAuth.REQUIRE : ClientAuth.NONE;
+        var auth = tlsConfig.demand() ? ClientAuth.REQUIRE : ClientAuth.NONE;
         var isFirst = new AtomicBoolean(true);
         var files = PemFiles.reloading(SslContexts.files(tlsConfig), () -> {
             var certifiedKey = CertifiedKey.read(tlsConfig.certificate(), tlsConfig.key());

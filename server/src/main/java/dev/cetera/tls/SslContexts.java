@@ -33,11 +33,6 @@ final class SslContexts {
                 Protocol.ALPN, SelectorFailureBehavior.NO_ADVERTISE, SelectedListenerFailureBehavior.ACCEPT, protocols);
     }
 
-    /// Returns whether clients must present a certificate.
-    static boolean requiresClientCertificate(Config.Tls tlsConfig) {
-        return tlsConfig.demand() || !tlsConfig.authority().isEmpty();
-    }
-
     static List<String> caFiles(Config.Tls tlsConfig) {
         return Stream.of(tlsConfig.authority(), tlsConfig.trust())
                 .filter(file -> !file.isEmpty())

@@ -133,26 +133,6 @@ class HandshakeTest {
     }
 
     @Test
-    void caFileFlagAlsoRequiresClientCertificates() throws IOException {
-        var withCaFile = new Config.Tls(
-                server.certificate().toString(),
-                server.key().toString(),
-                ca.file().toString(),
-                "",
-                "",
-                false,
-                false);
-        var withoutCertificate = new Config.Tls("", "", "", ca.file().toString(), "", false, false);
-
-        assertThatThrownBy(() -> handshake(
-                        serverTls(withCaFile),
-                        ClientTls.open(withoutCertificate, TlsPolicy.DEFAULT, AllowedNames.ANY, "")))
-                .isInstanceOf(SSLException.class);
-        assertThat(ServerTls.peerCertificates(handshake(serverTls(withCaFile), clientTls(client))))
-                .hasSize(1);
-    }
-
-    @Test
     void certificateFromAnUnknownCaIsRejected() throws IOException {
         var other = new TestCa(directory, "other");
         var untrusted = other.sign("stranger", CertificateSpec.of("member", ADDRESS));
