@@ -19,7 +19,6 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 
 /// One block of a PEM file, and the parser of its certificate or private key. Immutable.
 ///
@@ -39,6 +38,9 @@ public record Pem(String type, byte[] der) {
             Pattern.compile("(?<![^\\r\\n])[^:\\r\\n]*+:[^\\r\\n]*+(?=[\\r\\n])|" + SPACE);
     /// A begin line that is no comment, also with the dashes of a word processor.
     private static final Pattern BEGIN_LINE = Pattern.compile("[^#]*\\p{Pd}BEGIN ");
+
+    private static final Pattern END_LINE = Pattern.compile("[^#]*-----END ");
+    private static final String BEGIN = "-----BEGIN ";
 
     private static final int LINE_LENGTH = 64;
 
@@ -68,13 +70,24 @@ public record Pem(String type, byte[] der) {
         return parse(file, SPACE).blocks(); // the colon of a header is invalid in Base64
     }
 
-    /// Returns the numbers of the lines that begin a skipped block, except those that `#` comments out.
+    /// Returns the numbers of the lines that begin a skipped block, except those that `#` comments out. A block that
+    /// has lost its begin line is reported by its end line.
     public static List<Integer> skippedLines(byte[] file) {
-        var lines = parse(file, HEADER_OR_SPACE).otherText().lines().toList();
-        return IntStream.rangeClosed(1, lines.size())
-                .filter(number -> BEGIN_LINE.matcher(lines.get(number - 1)).lookingAt())
-                .boxed()
-                .toList();
+        var otherText = parse(file, HEADER_OR_SPACE).otherText();
+        var lines = otherText.lines().toList();
+        var skipped = new ArrayList<Integer>();
+        boolean isInBlock = false;
+        for (int number = 1; number <= lines.size(); number++) {
+            var line = lines.get(number - 1);
+            boolean isCut = number == lines.size() && !line.isEmpty() && otherText.endsWith(line) && BEGIN.startsWith(line);
+            if (isCut || BEGIN_LINE.matcher(line).lookingAt() || (!isInBlock && END_LINE.matcher(line).lookingAt())) {
+                skipped.add(number);
+            }
+            if (line.contains("-BEGIN ") || line.contains("-END ")) {
+                isInBlock = line.lastIndexOf("-BEGIN ") > line.lastIndexOf("-END ");
+            }
+        }
+        return List.copyOf(skipped);
     }
 
     /// The contents of a file.

@@ -98,6 +98,7 @@ class PemTest {
                 "-----BEGIN B-----\nAQID\n# retired: -----END B-----",
                 "-----BEGIN B-----\\nAQID\\n-----END B-----",
                 "\u2014\u2013BEGIN B\u2014\u2013\nAQID\n\u2014\u2013END B\u2014\u2013",
+                "AQID -----END B-----",
                 "-----BEGIN B-----\nAQ"
             })
     void otherSkippedBlockIsReportedByItsLine(String skipped) {
