@@ -12,6 +12,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
@@ -105,6 +106,45 @@ public final class CertificateVerifier {
         new ChainSearch(peerCertificates, SERVER_AUTH, byCommonName).run();
     }
 
+    /// Returns each valid path of a client's certificates, leaf first; none if they are not trusted. A path does not end
+    /// at the first trusted CA, but continues through the trusted CAs that have issued it.
+    public List<List<X509Certificate>> clientPaths(List<X509Certificate> peerCertificates) {
+        return new ChainSearch(peerCertificates, CLIENT_AUTH, false).findAll();
+    }
+
+    /// Like [#clientPaths], for a server. Its host name is not checked.
+    public List<List<X509Certificate>> serverPaths(List<X509Certificate> peerCertificates) {
+        return new ChainSearch(peerCertificates, SERVER_AUTH, false).findAll();
+    }
+
+    /// Returns the paths that continue `path` through trusted CAs, as far as those lead. The limit on signature checks
+    /// does not apply: a peer could exhaust it, and so hide a CA.
+    private Stream<List<X509Certificate>> continuations(List<X509Certificate> path) {
+        var last = path.get(path.size() - 1);
+        var issuer = last.getIssuerX500Principal();
+        var issuers = roots.stream()
+                .filter(ca -> !issuer.equals(last.getSubjectX500Principal())
+                        && issuer.equals(ca.getSubjectX500Principal())
+                        && path.stream().noneMatch(certificate -> isSameEntity(certificate, ca))
+                        && isValidIssuer(ca, last))
+                .toList();
+        return issuers.isEmpty()
+                ? Stream.of(path)
+                : issuers.stream()
+                        .flatMap(ca -> continuations(
+                                Stream.concat(path.stream(), Stream.of(ca)).toList()));
+    }
+
+    private static boolean isValidIssuer(X509Certificate ca, X509Certificate child) {
+        try {
+            ca.checkValidity();
+            child.verify(ca.getPublicKey());
+            return true;
+        } catch (GeneralSecurityException e) {
+            return false;
+        }
+    }
+
     /// Checks the critical extensions and the validity period, which apply at every position in a chain.
     private static void checkCertificate(X509Certificate certificate) throws VerificationException {
         for (var oid : Objects.requireNonNullElse(certificate.getCriticalExtensionOIDs(), Set.<String>of())) {
@@ -167,6 +207,9 @@ public final class CertificateVerifier {
         /// The chain built so far, starting with the leaf.
         private final List<X509Certificate> chain = new ArrayList<>();
 
+        /// The valid chains so far, or null if the search ends with the first.
+        private @Nullable List<List<X509Certificate>> found;
+
         private int signatureChecks;
 
         /// The error for the last rejected CA whose signature was valid.
@@ -190,6 +233,17 @@ public final class CertificateVerifier {
                         ? rejection
                         : new VerificationException(VerificationException.UNKNOWN_AUTHORITY + hint);
             }
+        }
+
+        List<List<X509Certificate>> findAll() {
+            var chains = new ArrayList<List<X509Certificate>>();
+            found = chains;
+            if (roots.contains(chain.get(0))) {
+                chains.add(List.copyOf(chain));
+            } else {
+                extend();
+            }
+            return chains.stream().flatMap(CertificateVerifier.this::continuations).distinct().toList();
         }
 
         private boolean extend() {
@@ -235,7 +289,7 @@ public final class CertificateVerifier {
             }
         }
 
-        /// Whether a valid chain continues with `ca`.
+        /// Whether a valid chain continues with `ca`, and ends the search.
         private boolean completesChain(X509Certificate ca, boolean trusted) {
             int intermediatesBelow = chain.size() - 1;
             chain.add(ca);
@@ -251,7 +305,10 @@ public final class CertificateVerifier {
                     return extend();
                 }
                 checkChain();
-                return true;
+                if (found != null) {
+                    found.add(List.copyOf(chain));
+                }
+                return found == null;
             } catch (VerificationException e) {
                 rejection = e;
                 return false;

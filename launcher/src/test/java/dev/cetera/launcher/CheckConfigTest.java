@@ -7,6 +7,7 @@ import dev.cetera.embed.NodeFactory;
 import dev.cetera.testkit.LoopbackPorts;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
+import dev.cetera.tls.TestNode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -122,6 +123,19 @@ final class CheckConfigTest {
         assertThat(result.code()).isEqualTo(1);
         assertThat(result.err()).contains(message);
         assertThat(untouched).isEmptyDirectory();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"FILES --trusted-ca-file=CA, --client-crl-file", "FILES, --peer-crl-file"})
+    void aDamagedCrlFailsAStartAndTheCheck(String words, String flag) throws IOException {
+        var list = TestNode.root("ca", 1).crl().text();
+        var crl = Files.writeString(files.resolve("crl"), list + list.substring(0, 100));
+        for (var args : List.of(flags(words), flags(words + " --check-config"))) {
+            args.add(flag + "=" + crl);
+            var result = run(args, Map.of());
+            assertThat(result.code()).isEqualTo(1);
+            assertThat(result.err()).contains(crl + ": malformed", "line " + (list.lines().count() + 1));
+        }
     }
 
     @Test

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.api.etcdserverpb.WatchRequest;
@@ -18,8 +20,7 @@ import dev.cetera.testkit.TestScope;
 import dev.cetera.tls.AllowedNames;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.tls.TestCa;
-import dev.cetera.tls.TestCa.CertificateSpec;
-import dev.cetera.tls.TestCa.SignedCertificate;
+import dev.cetera.tls.TestNode;
 import dev.cetera.tls.TlsPolicy;
 import io.grpc.CallOptions;
 import io.grpc.netty.NettyChannelBuilder;
@@ -27,6 +28,7 @@ import io.grpc.stub.ClientCalls;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,33 +61,86 @@ class RevocationTest {
     @RegisterExtension
     final TestScope scope = new TestScope();
 
-    private TestCa ca;
+    private Path caFile;
+    private Path crl;
     private int clientPort;
     private int peerPort;
     private int metricsPort;
     private int grpcProxyPort;
     private int v2ProxyPort;
 
+    /// The intermediate CA and its first leaf have one serial number, as when both CAs count from 1000.
+    private final TestNode root = TestNode.root("root", 1);
+
+    private final TestNode sub = root.ca("sub", 1000);
+    private final TestNode bob = sub.leaf("bob", 1000);
+    private final TestNode alice = sub.leaf("alice", 1001);
+
     @BeforeEach
-    void createCa() throws IOException {
-        ca = new TestCa(scope.directory(), "ca");
+    void writeFiles() throws IOException {
+        caFile = TestNode.write(scope.directory().resolve("ca.pem"), List.of(root));
+        crl = Files.writeString(scope.directory().resolve("crl.pem"), sub.crl().text());
     }
+
+    private Identity identity(TestNode leaf) throws IOException {
+        var name = leaf.x509().getSerialNumber().toString();
+        return new Identity(
+                TestNode.write(scope.directory().resolve(name + ".pem"), List.of(leaf, sub)),
+                leaf.writeKey(scope.directory().resolve(name + ".key")));
+    }
+
+    private record Identity(Path certificate, Path key) {}
 
     @Test
     void aChangedCrlClosesExactlyTheConnectionsThatItRevokes() throws Exception {
-        var alice = ca.sign("alice", CertificateSpec.of("alice"));
-        var bob = ca.sign("bob", CertificateSpec.of("bob"));
         startServers();
-        var endsOfAlice = connectEverywhere(alice);
-        var endsOfBob = connectEverywhere(bob);
+        var endsOfAlice = connectEverywhere(identity(alice));
+        var endsOfBob = connectEverywhere(identity(bob));
 
         // The CA file now trusts neither of them.
-        TestCa.replace(ca.file(), Files.readString(new TestCa(scope.directory(), "other").file()));
-        ca.revoke(bob);
+        TestCa.replace(caFile, Files.readString(new TestCa(scope.directory(), "other").file()));
+        TestCa.replace(crl, sub.crl(bob).text());
 
         endsOfBob.forEach((name, end) -> await(name + " closes the revoked connection", TIMEOUT, end::isDone));
         assertThat(endsOfAlice)
                 .allSatisfy((name, end) -> assertThat(end).as(name).isNotDone());
+    }
+
+    @Test
+    void aClusterSurvivesTheRevocationOfAFormerMember() throws Exception {
+        var ports = List.of(LoopbackPorts.freePort(), LoopbackPorts.freePort());
+        var starts = new ArrayList<Future<RunningMember>>();
+        for (int i = 0; i < 2; i++) {
+            var own = identity(sub.leaf("m" + i, 2000 + i));
+            var directory = scope.directory().resolve("m" + i);
+            String[] flags = {
+                "--name=m" + i,
+                "--unsafe-no-fsync",
+                "--raft-read-timeout=5m",
+                "--initial-cluster=m0=" + url(ports.get(0)) + ",m1=" + url(ports.get(1)),
+                "--listen-peer-urls=" + url(ports.get(i)),
+                "--initial-advertise-peer-urls=" + url(ports.get(i)),
+                "--peer-cert-file=" + own.certificate(),
+                "--peer-key-file=" + own.key(),
+                "--peer-trusted-ca-file=" + caFile,
+                "--peer-crl-file=" + crl
+            };
+            starts.add(inBackground(() -> new RunningMember(directory, flags)));
+        }
+        var members = List.of(
+                scope.closing(starts.get(0).get()), scope.closing(starts.get(1).get()));
+        var former = identity(bob);
+        var context = TlsContexts.context(caFile, former.certificate(), former.key(), TlsContexts.Checks.ALL);
+        var ends = List.of(request(context, ports.get(0), VERSION, "200"), request(context, ports.get(1), VERSION, "200"));
+
+        TestCa.replace(crl, sub.crl(bob).text());
+
+        ends.forEach(end -> await("the former member's connection is closed", TIMEOUT, end::isDone));
+        for (var member : members) {
+            var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k"));
+            assertThat(KVGrpc.newBlockingStub(member.channel()).put(put.build()).getHeader().getRevision())
+                    .isGreaterThan(1);
+        }
     }
 
     private void startServers() throws Exception {
@@ -96,19 +151,18 @@ class RevocationTest {
             peerPort = peer.getLocalPort();
             metricsPort = metrics.getLocalPort();
         }
-        var own = ca.sign("server", CertificateSpec.of("", "IP:127.0.0.1"));
-        var crl = ca.revoke();
+        var own = identity(sub.leaf("", 1002));
         var clientTls = List.of(
                 "--cert-file=" + own.certificate(),
                 "--key-file=" + own.key(),
-                "--trusted-ca-file=" + ca.file(),
+                "--trusted-ca-file=" + caFile,
                 "--client-crl-file=" + crl);
         var tls = with(
                 clientTls,
                 "--client-cert-auth",
                 "--peer-cert-file=" + own.certificate(),
                 "--peer-key-file=" + own.key(),
-                "--peer-trusted-ca-file=" + ca.file(),
+                "--peer-trusted-ca-file=" + caFile,
                 "--peer-crl-file=" + crl,
                 "--peer-client-cert-auth",
                 "--initial-cluster=default=" + url(peerPort));
@@ -128,7 +182,7 @@ class RevocationTest {
                 List.of("grpc-proxy", "start", "--listen-addr=127.0.0.1:0", "--endpoints=" + url(clientPort)),
                 "--cert=" + own.certificate(),
                 "--key=" + own.key(),
-                "--cacert=" + ca.file());
+                "--cacert=" + caFile);
         command.addAll(clientTls);
         var grpcProxy = ProxyProgram.startGrpcProxy(
                 (CommandLine.Outcome.Proxy) CommandLine.read(command, Map.of()), eventLoops, _ -> {});
@@ -153,10 +207,12 @@ class RevocationTest {
     }
 
     /// Returns the end of each connection.
-    private Map<String, Future<?>> connectEverywhere(SignedCertificate certificate) throws Exception {
-        var tls = ClientTls.open(certificate.tlsConfig(ca.file()), TlsPolicy.DEFAULT, AllowedNames.ANY, "");
+    private Map<String, Future<?>> connectEverywhere(Identity certificate) throws Exception {
+        var settings = new Config.Tls(
+                certificate.certificate().toString(), certificate.key().toString(), "", caFile.toString(), "", false, false);
+        var tls = ClientTls.open(settings, TlsPolicy.DEFAULT, AllowedNames.ANY, "");
         var context =
-                TlsContexts.context(ca.file(), certificate.certificate(), certificate.key(), TlsContexts.Checks.ALL);
+                TlsContexts.context(caFile, certificate.certificate(), certificate.key(), TlsContexts.Checks.ALL);
         return Map.of(
                 "gRPC", watch(tls, clientPort),
                 "the gateway", request(context, clientPort, WATCH, "200"),
@@ -187,7 +243,7 @@ class RevocationTest {
         return inBackground(stream::read);
     }
 
-    private static Future<?> inBackground(Callable<?> task) {
+    private static <T> Future<T> inBackground(Callable<T> task) {
         var future = new FutureTask<>(task);
         Thread.ofVirtual().start(future);
         return future;

@@ -48,8 +48,9 @@ public final class ConfigCheck {
 
     /// A running member keeps the last readable CRL, but a new one would reject every certificate.
     private static void checkCrl(Config.Tls tls) throws IOException {
+        ServerTls.checkCrlIsUndamaged(tls.revoked());
         try {
-            ServerTls.checkCrl(tls.revoked());
+            ServerTls.checkCrlIsReadable(tls.revoked());
         } catch (TlsException e) {
             throw new IOException(
                     "the member would reject every certificate until its CRL is readable: " + e.getMessage(), e);

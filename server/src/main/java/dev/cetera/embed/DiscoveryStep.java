@@ -45,6 +45,7 @@ final class DiscoveryStep {
             if (!tls.isEmpty()) {
                 ServerTls.checkFiles(tls.certificate(), tls.key());
             }
+            ServerTls.checkCrlIsUndamaged(tls.revoked());
         }
         for (var url : config.addresses().listenPeer()) {
             if (!url.isSocketFile() && !config.settings().get(MemberSetting.SOCKET_REUSE_PORT)) {

@@ -81,6 +81,15 @@ final class CaTrustManager extends X509ExtendedTrustManager {
         return verifier == null ? List.of() : verifier.roots();
     }
 
+    /// Finds the paths of certificates that a handshake has accepted. If they have expired since, which a resumed
+    /// session does not show, they count as the path.
+    RemoteChain chain(RemoteChain.Role role, List<X509Certificate> sent) {
+        List<List<X509Certificate>> paths = verifier == null
+                ? List.of()
+                : role == RemoteChain.Role.CALLER ? verifier.clientPaths(sent) : verifier.serverPaths(sent);
+        return new RemoteChain(role, sent, paths.isEmpty() ? List.of(sent) : paths, roots());
+    }
+
     private void checkName(X509Certificate certificate) throws CertificateException {
         var rejection = allowedNames.rejection(certificate);
         if (rejection != null) {

@@ -8,6 +8,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -89,13 +90,26 @@ public final class ClientTls {
         if (tlsConfig.revoked().isEmpty()) {
             return tls;
         }
-        var list = RevocationList.openForDialing(tlsConfig.revoked());
+        var crlFile = CrlFile.open(tlsConfig.revoked());
         var material = tls.materialSupplier();
         var monitor = new RevocationMonitor(() -> {
             var own = material.get().certifiedKey();
-            return list.ofServers(own == null ? null : own.chain().getFirst());
+            return new WithOwnCertificate(crlFile.listsOrNone(), own == null ? null : own.chain().getFirst());
         });
         return new ClientTls(tls, material, monitor);
+    }
+
+    /// The lists, and the certificate that this side presents in a new connection.
+    private record WithOwnCertificate(Crls lists, @Nullable X509Certificate current) implements Revocations {
+        @Override
+        public @Nullable Revocation find(RemoteChain chain) {
+            return lists.find(chain);
+        }
+
+        @Override
+        public boolean isSuperseded(X509Certificate own) {
+            return !own.equals(current);
+        }
     }
 
     private Material currentMaterial() throws TlsException {
@@ -179,11 +193,16 @@ public final class ClientTls {
         if (monitor == null) {
             return () -> {};
         }
-        var reason = monitor.reason(ServerTls.peerCertificates(session));
-        if (reason != null) {
-            throw new TlsException(reason);
+        var sent = ServerTls.peerCertificates(session);
+        var chain = tlsConfig.revoked().isEmpty()
+                ? RemoteChain.withoutPaths(RemoteChain.Role.SERVER, sent)
+                : currentMaterial().trust().chain(RemoteChain.Role.SERVER, sent);
+        var revocation = monitor.find(chain);
+        if (revocation != null) {
+            throw new TlsException(revocation.reason());
         }
-        return monitor.addDialed(session, connection.get());
+        var own = session.getLocalCertificates();
+        return monitor.add(chain, own == null ? null : (X509Certificate) own[0], connection.get());
     }
 
     /// Returns the context for gRPC channels.

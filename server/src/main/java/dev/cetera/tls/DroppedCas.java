@@ -3,7 +3,6 @@ package dev.cetera.tls;
 import dev.cetera.ca.Subjects;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
-import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -17,13 +16,13 @@ record DroppedCas(String activeId, Set<String> droppedIds, Set<X509Certificate> 
     /// A chain of the new CA names the old one too, in its cross-certificate. The leaf's issuer does not tell them
     /// apart, because the holder of the old key can certify any name. Only the signature does.
     @Override
-    public @Nullable String reason(List<X509Certificate> chain) {
-        return chain.stream()
+    public @Nullable Revocation find(RemoteChain chain) {
+        return chain.sent().stream()
                 .map(Subjects::issuerId)
                 .filter(droppedIds::contains)
                 .findFirst()
-                .filter(_ -> knownCas.stream().noneMatch(ca -> vouchesFor(ca, chain.getFirst())))
-                .map(id -> "cluster CA " + id + " was dropped")
+                .filter(_ -> knownCas.stream().noneMatch(ca -> vouchesFor(ca, chain.sent().getFirst())))
+                .map(id -> new Revocation("cluster CA " + id + " was dropped", true))
                 .orElse(null);
     }
 

@@ -114,7 +114,7 @@ public final class MemberCertificates {
                         port,
                         allowedNames,
                         (certifiedKey, trust) -> new ServerSessions(
-                                certifiedKey, trust, RevocationList.NONE, ClientAuth.REQUIRE, policy, clock)),
+                                certifiedKey, trust, CrlFile.NONE, ClientAuth.REQUIRE, policy, clock)),
                 new ServerTls.Rules(allowedNames, Config.PeerAddress.ANY),
                 monitor);
     }

@@ -11,7 +11,6 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /// Ends the open connections that a changed CRL or a dropped cluster CA revokes.
@@ -72,21 +71,14 @@ public final class RevocationMonitor {
     }
 
     /// Returns why the other side of a new connection is revoked, or null.
-    @Nullable
-    String reason(List<X509Certificate> chain) {
-        return source.get().reason(chain);
-    }
-
-    /// Monitors a connection that this side has dialed, and returns the action to run when it closes.
-    Runnable addDialed(SSLSession session, Connection connection) {
-        var own = session.getLocalCertificates();
-        return add(ServerTls.peerCertificates(session), own == null ? null : (X509Certificate) own[0], connection);
+    Revocations.@Nullable Revocation find(RemoteChain chain) {
+        return source.get().find(chain);
     }
 
     /// Monitors a connection, and returns the action to run when it closes.
     ///
     /// @param own this side's certificate, or null if this side cannot replace the connection
-    synchronized Runnable add(List<X509Certificate> chain, @Nullable X509Certificate own, Connection connection) {
+    synchronized Runnable add(RemoteChain chain, @Nullable X509Certificate own, Connection connection) {
         var entry = new Entry(chain, own, connection);
         entries.add(entry);
         if (!isPolling) {
@@ -137,7 +129,7 @@ public final class RevocationMonitor {
 
     /// One connection and its verdict. Confined to the polling thread.
     private final class Entry {
-        private final List<X509Certificate> chain;
+        private final RemoteChain chain;
         private final @Nullable X509Certificate own;
         private final Connection connection;
 
@@ -149,7 +141,7 @@ public final class RevocationMonitor {
         private int revokedPolls;
         private int supersededPolls;
 
-        Entry(List<X509Certificate> chain, @Nullable X509Certificate own, Connection connection) {
+        Entry(RemoteChain chain, @Nullable X509Certificate own, Connection connection) {
             this.chain = chain;
             this.own = own;
             this.connection = connection;
@@ -158,7 +150,8 @@ public final class RevocationMonitor {
         @SuppressWarnings("ReferenceEquality")
         void check(Revocations current) {
             if (current != checked) {
-                reason = current.reason(chain);
+                var revocation = current.find(chain);
+                reason = revocation != null && revocation.isCertain() ? revocation.reason() : null;
                 isSuperseded = own != null && current.isSuperseded(own);
                 checked = current;
             }
@@ -167,7 +160,7 @@ public final class RevocationMonitor {
             if (revokedPolls > GRACE_POLLS) {
                 remove(this);
                 LOG.warning("closing the connection with " + connection.remoteAddress() + " (" + reason
-                        + "); its certificate has the " + RejectedCertificate.describe(chain.getFirst()));
+                        + "); its certificate has the " + RejectedCertificate.describe(chain.sent().getFirst()));
                 connection.abort();
             } else if (revokedPolls > 0 || supersededPolls % REMINDER_POLLS == 1) {
                 connection.replace(revokedPolls > 0 ? Cause.REVOKED : Cause.SUPERSEDED);

@@ -4,7 +4,6 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.tls.ServerTls.Protocols;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
-import java.math.BigInteger;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -12,7 +11,6 @@ import java.time.InstantSource;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /// The TLS contexts of a listener for one version of its files, and the sessions that clients can resume with them.
 ///
@@ -22,7 +20,7 @@ import java.util.Set;
 final class ServerSessions {
     private final CertifiedKey certifiedKey;
     private final CaTrustManager trust;
-    private final RevocationList revocations;
+    private final CrlFile crlFile;
     private final ClientAuth auth;
     private final TlsPolicy policy;
     private final InstantSource clock;
@@ -34,21 +32,21 @@ final class ServerSessions {
     @GuardedBy("this")
     private Instant firstExpiry = Instant.MAX;
 
-    /// The revoked serial numbers that the sessions were checked against. Compared by identity, as a CRL can be long.
+    /// The lists that the sessions were checked against. Compared by identity, as a CRL can be long.
     @GuardedBy("this")
-    private Set<BigInteger> checkedSerials = Set.of();
+    private Crls checkedLists = Crls.NONE;
 
     ServerSessions(
             CertifiedKey certifiedKey,
             CaTrustManager trust,
-            RevocationList revocations,
+            CrlFile crlFile,
             ClientAuth auth,
             TlsPolicy policy,
             InstantSource clock)
             throws TlsException {
         this.certifiedKey = certifiedKey;
         this.trust = trust;
-        this.revocations = revocations;
+        this.crlFile = crlFile;
         this.auth = auth;
         this.policy = policy;
         this.clock = clock;
@@ -77,10 +75,10 @@ final class ServerSessions {
     @SuppressWarnings("ReferenceEquality")
     private void dropIfOutdated(long handshakeMillis) {
         try {
-            var serials = revocations.serials();
-            if (serials != checkedSerials
+            var lists = crlFile.lists();
+            if (lists != checkedLists
                     || clock.instant().plusMillis(handshakeMillis).isAfter(firstExpiry)) {
-                checkedSerials = serials;
+                checkedLists = lists;
                 dropAll();
             }
         } catch (TlsException _) {
@@ -97,7 +95,17 @@ final class ServerSessions {
         } catch (CertificateException e) {
             throw new TlsException(HandshakeErrors.of(e), e);
         }
-        revocations.check(chain);
+        var revocation = crlFile.lists().find(chain(chain));
+        if (revocation != null) {
+            throw new TlsException(revocation.reason());
+        }
+    }
+
+    /// Describes a client's certificates. Only a CRL needs their paths.
+    RemoteChain chain(List<X509Certificate> sent) {
+        return crlFile.isSet()
+                ? trust.chain(RemoteChain.Role.CALLER, sent)
+                : RemoteChain.withoutPaths(RemoteChain.Role.CALLER, sent);
     }
 
     /// Limits the life of the sessions to that of these certificates. One that has expired is in no verified chain.

@@ -2,6 +2,7 @@ package dev.cetera.tls;
 
 import dev.cetera.config.Config;
 import dev.cetera.config.Config.PeerAddress;
+import dev.cetera.logs.Log;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslHandler;
@@ -71,15 +72,21 @@ public final class ServerTls {
     /// Loads the TLS files. The clock only decides when sessions end; certificates are verified by the system's.
     static ServerTls open(Config.Tls tlsConfig, TlsPolicy policy, Rules rules, InstantSource clock)
             throws TlsException {
-        var revocations = RevocationList.open(tlsConfig.revoked());
+        var crlFile = CrlFile.open(tlsConfig.revoked());
+        try {
+            var _ = crlFile.lists();
+        } catch (TlsException e) {
+            Log.of("pkg/transport")
+                    .warning("rejecting all certificates until the CRL is readable (" + e.getMessage() + ")");
+        }
         var auth = tlsConfig.demand() ? ClientAuth.REQUIRE : ClientAuth.NONE;
         var isFirst = new AtomicBoolean(true);
         var files = PemFiles.reloading(SslContexts.files(tlsConfig), () -> {
             var certifiedKey = CertifiedKey.read(tlsConfig.certificate(), tlsConfig.key());
             var trust = CaTrustManager.of(SslContexts.caFiles(tlsConfig), rules.names(), isFirst.getAndSet(false));
-            return new ServerSessions(certifiedKey, trust, revocations, auth, policy, clock);
+            return new ServerSessions(certifiedKey, trust, crlFile, auth, policy, clock);
         });
-        var monitor = tlsConfig.revoked().isEmpty() ? null : new RevocationMonitor(revocations::ofClients);
+        var monitor = crlFile.isSet() ? new RevocationMonitor(crlFile::listsOrNone) : null;
         return new ServerTls(files::now, rules, monitor);
     }
 
@@ -105,7 +112,7 @@ public final class ServerTls {
     /// @param connection called only if the connection can be revoked
     public Runnable monitor(SSLSession session, Supplier<RevocationMonitor.Connection> connection) {
         var chain = monitor == null ? List.<X509Certificate>of() : peerCertificates(session);
-        return monitor == null || chain.isEmpty() ? () -> {} : monitor.add(chain, null, connection.get());
+        return monitor == null || chain.isEmpty() ? () -> {} : monitor.add(sessions.get().chain(chain), null, connection.get());
     }
 
     /// Checks that a certificate and a key can be read and match each other.
@@ -113,9 +120,14 @@ public final class ServerTls {
         var _ = CertifiedKey.read(certificate, key);
     }
 
-    /// Checks that a CRL can be read, unless its path is empty.
-    public static void checkCrl(String path) throws TlsException {
-        var _ = RevocationList.openForDialing(path).serials();
+    /// Checks that a CRL file, which may be missing, has no damaged list.
+    public static void checkCrlIsUndamaged(String path) throws TlsException {
+        var _ = CrlFile.open(path);
+    }
+
+    /// Checks that a CRL file can be read, unless its path is empty.
+    public static void checkCrlIsReadable(String path) throws TlsException {
+        var _ = CrlFile.open(path).lists();
     }
 
     /// Returns a handler for a new connection. Its handshake tasks run on `handshakeExecutor`, off the event loop.

@@ -1,8 +1,8 @@
 /// TLS for a member's connections. Start at [ServerTls] for accepted connections and [ClientTls] for outgoing ones.
-/// Both load the operator's files ([PemFiles], [CertifiedKey], [RevocationList]) and reload them when they change
+/// Both load the operator's files ([PemFiles], [CertifiedKey], [CrlFile]) and reload them when they change
 /// ([PemFiles#reloading]). With `--cluster-ca`, [MemberCertificates] supplies their certificates instead.
-/// [ServerSessions] decides when clients can no longer resume their sessions, and [RevocationMonitor] when an
-/// open connection must end.
+/// [Crls] decides whether a chain is revoked, [ServerSessions] when clients can no longer resume their sessions, and
+/// [RevocationMonitor] when an open connection must end.
 ///
 /// [PeerAddressVerifier] checks a certificate against the remote address, [SelfSigned] generates a certificate when
 /// none is configured, and [GoCiphers] and [HandshakeErrors] supply Go's cipher suite names and error texts.

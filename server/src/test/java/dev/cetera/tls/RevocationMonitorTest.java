@@ -34,27 +34,6 @@ class RevocationMonitorTest {
     private Instant now = Instant.now();
     private int startedThreads;
 
-    private static final class FakeConnection implements RevocationMonitor.Connection {
-        int replacements;
-        boolean isAborted;
-
-        @Override
-        public String remoteAddress() {
-            return "test";
-        }
-
-        @Override
-        public void replace(RevocationMonitor.Cause cause) {
-            replacements++;
-        }
-
-        @Override
-        public void abort() {
-            assertThat(replacements).as("requests to move before the end").isPositive();
-            isAborted = true;
-        }
-    }
-
     private RevocationMonitor monitor(Supplier<Revocations> source) {
         return new RevocationMonitor(source, _ -> startedThreads++);
     }
@@ -62,8 +41,12 @@ class RevocationMonitorTest {
     private static FakeConnection connect(
             RevocationMonitor monitor, List<X509Certificate> chain, @Nullable X509Certificate own) {
         var connection = new FakeConnection();
-        var _ = monitor.add(chain, own, connection);
+        var _ = monitor.add(caller(chain), own, connection);
         return connection;
+    }
+
+    private static RemoteChain caller(List<X509Certificate> chain) {
+        return new RemoteChain(RemoteChain.Role.CALLER, chain, List.of(chain), List.of());
     }
 
     private static void passGracePeriod(RevocationMonitor monitor) {
@@ -82,7 +65,7 @@ class RevocationMonitorTest {
         Seeds.forEach(20, seed -> {
             var random = new Random(seed);
             var file = ca.revoke();
-            var monitor = monitor(RevocationList.open(file.toString())::ofClients);
+            var monitor = monitor(CrlFile.open(file.toString())::listsOrNone);
             var connections = clients.stream()
                     .map(client -> connect(monitor, List.of(client.x509()), null))
                     .toList();
@@ -106,29 +89,13 @@ class RevocationMonitorTest {
     }
 
     @Test
-    void aServerIsRevokedOnlyByAListOfItsOwnIssuer() {
-        var ca = new TestCa(directory, "ca");
-        var server = ca.sign("server", CertificateSpec.of("server"));
-        var other = new TestCa(directory, "other").sign("namesake", CertificateSpec.of("server"));
-        assertThat(other.x509().getSerialNumber()).isEqualTo(server.x509().getSerialNumber());
-        var list =
-                RevocationList.openForDialing(directory.resolve("revoked.pem").toString());
-        assertThat(list.ofServers(null).reason(List.of(server.x509()))).isNull();
-
-        ca.revoke(server);
-
-        assertThat(list.ofServers(null).reason(List.of(server.x509()))).endsWith("revoked");
-        assertThat(list.ofServers(null).reason(List.of(other.x509()))).isNull();
-    }
-
-    @Test
     void theThreadRunsOnlyWhileThereAreConnections() {
-        var monitor = monitor(RevocationList.NONE::ofClients);
+        var monitor = monitor(CrlFile.NONE::listsOrNone);
         assertThat(startedThreads).isZero();
         var onClose = new ArrayList<Runnable>();
         for (int round = 1; round <= 2; round++) {
-            onClose.add(monitor.add(List.of(), null, new FakeConnection()));
-            onClose.add(monitor.add(List.of(), null, new FakeConnection()));
+            onClose.add(monitor.add(caller(List.of()), null, new FakeConnection()));
+            onClose.add(monitor.add(caller(List.of()), null, new FakeConnection()));
             assertThat(monitor.poll()).isTrue();
             onClose.forEach(Runnable::run);
             assertThat(monitor.poll()).isFalse();
