@@ -11,6 +11,7 @@ import java.io.BufferedOutputStream;
 import java.io.Console;
 import java.io.File;
 import java.io.FileDescriptor;
+import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -69,6 +70,17 @@ public final class Main {
         }
     }
 
+    /// Asks the descriptor itself, which needs no procfs. Some systems give a terminal a position, but no size.
+    private static boolean isInputPartlyRead() {
+        try {
+            var input = new FileInputStream(FileDescriptor.in).getChannel(); // closing it would close the input
+            long position = input.position();
+            return position > 0 && position < input.size();
+        } catch (IOException _) {
+            return false; // a pipe, a socket or a terminal
+        }
+    }
+
     /// Returns the arguments with their original bytes. Java replaces invalid UTF-8 with U+FFFD, which would
     /// corrupt binary keys and values.
     private static List<String> rawArguments(String[] arguments) {
@@ -116,7 +128,15 @@ public final class Main {
         var out =
                 new PrintStream(new BufferedOutputStream(stdout.output(), BUFFER_BYTES), false, StandardCharsets.UTF_8);
         var err = new PrintStream(new StandardStream(FileDescriptor.err).output(), true, StandardCharsets.UTF_8);
-        var terminal = new Terminal(in, out, err, System.getenv(), Main::console, Main::setEcho, Main::terminalWidth);
+        var terminal = new Terminal(
+                in,
+                out,
+                err,
+                System.getenv(),
+                Main::console,
+                Main::setEcho,
+                Main::terminalWidth,
+                Main::isInputPartlyRead);
         int code = reportWriteFailure(new Ctl(terminal).run(rawArguments(arguments)), stdout.failure(), err);
         // Halt, because the commands have released their resources and nothing else needs an orderly shutdown. The JVM
         // waits up to 300 ms for threads in native code, such as network I/O threads, but those have already stopped.

@@ -102,6 +102,13 @@ final class TrainingRun {
     private static Terminal terminal(String api) {
         InputStream stdin = new java.io.ByteArrayInputStream(TXN.getBytes(StandardCharsets.UTF_8));
         return new Terminal(
-                stdin, System.out, System.err, Map.of("ETCDCTL_API", api), Optional::empty, _ -> {}, () -> 80);
+                stdin,
+                System.out,
+                System.err,
+                Map.of("ETCDCTL_API", api),
+                Optional::empty,
+                _ -> {},
+                () -> 80,
+                () -> false);
     }
 }

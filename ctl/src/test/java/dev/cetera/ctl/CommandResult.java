@@ -34,7 +34,8 @@ record CommandResult(int code, String out, String err) {
                 environment,
                 Optional::empty,
                 _ -> {},
-                () -> 80);
+                () -> 80,
+                () -> false);
         int code = new Ctl(terminal).run(List.of(arguments));
         return new CommandResult(code, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
     }

@@ -10,6 +10,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -19,6 +20,7 @@ import java.util.function.Supplier;
 /// @param console the console for reading passwords; without one they are read from `in`
 /// @param echo turns the echo of `in` on or off; does nothing if the input is not interactive
 /// @param width the terminal's width in characters
+/// @param isInputPartlyRead whether `in` is a file whose position is neither its start nor its end
 public record Terminal(
         InputStream in,
         PrintStream out,
@@ -26,12 +28,23 @@ public record Terminal(
         Map<String, String> environment,
         Supplier<Optional<Console>> console,
         Consumer<Echo> echo,
-        IntSupplier width) {
+        IntSupplier width,
+        BooleanSupplier isInputPartlyRead) {
     private static final DateTimeFormatter LOG_TIME_FORMAT =
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSSSSS", Locale.ROOT);
 
     public Terminal {
         environment = Map.copyOf(environment);
+    }
+
+    /// Returns why standard input must not be taken as a value, before any of it is read. In a `while read` loop,
+    /// an empty value without quotes is no argument, and the input holds the loop's remaining lines.
+    public Optional<String> whyInputIsNoValue() {
+        return isInputPartlyRead.getAsBoolean()
+                ? Optional.of("the value is missing, and standard input is a partly read file, as in a 'while read'"
+                        + " loop. Put quotes around a value that may be empty. To store the rest of the file, put"
+                        + " 'cat |' before the command")
+                : Optional.empty();
     }
 
     /// Writes a line to standard error in the server's log format, after flushing standard output.

@@ -189,6 +189,10 @@ final class KeyCommands {
     }
 
     private static String readStdin(V2Session session) throws IOException {
+        var objection = session.terminal().whyInputIsNoValue();
+        if (objection.isPresent()) {
+            throw ExitException.badArguments(objection.get());
+        }
         var bytes = session.terminal().in().readNBytes(MAX_VALUE_BYTES + 1);
         if (bytes.length == 0) {
             throw ExitException.badArguments("value required");

@@ -31,8 +31,8 @@ class PasswordPromptTest {
                 return super.read(buffer, offset, length);
             }
         };
-        var terminal =
-                new Terminal(stdin, nullStream, nullStream, Map.of(), Optional::empty, echoChanges::add, () -> 80);
+        var terminal = new Terminal(
+                stdin, nullStream, nullStream, Map.of(), Optional::empty, echoChanges::add, () -> 80, () -> false);
 
         assertThat(new PasswordPrompt(terminal).readPassword("Password: ")).isEqualTo("secret");
 

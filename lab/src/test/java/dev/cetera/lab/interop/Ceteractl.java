@@ -150,7 +150,8 @@ public record Ceteractl(List<String> globalFlags) {
                 environment,
                 Optional::empty,
                 _ -> {},
-                () -> 80);
+                () -> 80,
+                () -> false);
         var commandLine = new ArrayList<>(flags);
         commandLine.addAll(List.of(arguments.strip().split(" +", -1)));
         int code = new Ctl(terminal).run(commandLine);

@@ -91,7 +91,8 @@ public final class CommandLines {
                 environment,
                 Optional::empty,
                 _ -> {},
-                () -> TERMINAL_WIDTH);
+                () -> TERMINAL_WIDTH,
+                () -> false);
         int code = new Ctl(terminal).run(arguments(line));
         return new Result(code, out.toString(StandardCharsets.ISO_8859_1), err.toString(StandardCharsets.UTF_8));
     }

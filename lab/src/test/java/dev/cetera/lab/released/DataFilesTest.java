@@ -567,8 +567,8 @@ class DataFilesTest {
         var output = new ByteArrayOutputStream();
         var out = new PrintStream(output, true, UTF_8);
         var variables = Map.of("ETCDCTL_DIAL_TIMEOUT", "30s");
-        var terminal =
-                new Terminal(InputStream.nullInputStream(), out, out, variables, Optional::empty, _ -> {}, () -> 80);
+        var terminal = new Terminal(
+                InputStream.nullInputStream(), out, out, variables, Optional::empty, _ -> {}, () -> 80, () -> false);
 
         int exitCode = new Ctl(terminal).run(List.of(arguments));
 

@@ -1,5 +1,6 @@
 package dev.cetera.ctl.command.kv;
 
+import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.RangeRequest;
@@ -13,6 +14,7 @@ import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.ctl.session.Terminal;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.version.Feature;
 import java.io.IOException;
@@ -33,6 +35,10 @@ public final class KeyCommands {
                     If <value> is omitted and --ignore-value is not set, the value is read from standard input:
 
                     $ cat file | put <key>
+
+                    A file that is partly read, as in a 'while read' loop, is refused. To store its rest:
+
+                    $ cat | put <key>
 
                     A value that starts with '-' would be parsed as a flag. Put '--' before it:
 
@@ -87,8 +93,17 @@ public final class KeyCommands {
     }
 
     private static void put(Session session) throws CommandException, IOException {
-        var request = KeyRequests.put(session.line(), session.terminal().in());
+        var request = KeyRequests.put(session.line(), () -> readValue(session.terminal()));
         session.print(KeyPrinter.put(session.callOnce(KVGrpc.getPutMethod(), request)));
+    }
+
+    private static ByteString readValue(Terminal terminal) throws CommandException, IOException {
+        var objection = terminal.whyInputIsNoValue();
+        if (objection.isPresent()) {
+            throw CommandException.badArguments(objection.get());
+        }
+        // ByteString.readFrom reads past the first end of the input, so a terminal would need Ctrl-D twice.
+        return ByteString.copyFrom(terminal.in().readAllBytes());
     }
 
     private static void delete(Session session) throws CommandException, IOException, InterruptedException {

@@ -12,7 +12,6 @@ import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.session.SurplusArguments;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.Locale;
 
 /// Builds requests from the arguments and flags of `get`, `put` and `del`, for the commands themselves and for
@@ -143,10 +142,12 @@ final class KeyRequests {
         };
     }
 
-    /// Builds a put request.
-    ///
-    /// @param in supplies the value if it is not given as an argument
-    static PutRequest put(CommandLine<?> line, InputStream in) throws CommandException, IOException {
+    /// Supplies the value of a put that has none among its arguments.
+    interface ValueSource {
+        ByteString read() throws CommandException, IOException;
+    }
+
+    static PutRequest put(CommandLine<?> line, ValueSource input) throws CommandException, IOException {
         var flags = line.flags();
         var arguments = line.args();
         var usage = "put command needs 1 argument and input from stdin or 2 arguments.";
@@ -162,7 +163,7 @@ final class KeyRequests {
             SurplusArguments.reject(line, 2);
             value = Session.bytes(arguments.get(1));
         } else {
-            value = ByteString.readFrom(in);
+            value = input.read();
             if (value.isEmpty()) {
                 throw CommandException.badArguments(usage);
             }

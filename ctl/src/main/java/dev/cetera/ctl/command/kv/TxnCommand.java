@@ -1,5 +1,6 @@
 package dev.cetera.ctl.command.kv;
 
+import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
@@ -14,7 +15,6 @@ import dev.cetera.ctl.session.InputLines;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.golang.GoSpace;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.List;
 
 /// The `txn` command. It reads three blocks from standard input, each ended by an empty line: the comparisons, the
@@ -119,7 +119,7 @@ public final class TxnCommand {
         var op = RequestOp.newBuilder();
         switch (commandLine.command().name()) {
             case "get" -> op.setRequestRange(KeyRequests.get(commandLine));
-            case "put" -> op.setRequestPut(KeyRequests.put(commandLine, InputStream.nullInputStream()));
+            case "put" -> op.setRequestPut(KeyRequests.put(commandLine, () -> ByteString.EMPTY));
             case "del" -> op.setRequestDeleteRange(KeyRequests.delete(commandLine));
             default -> throw invalidRequest(EXPECTED_REQUEST);
         }
