@@ -94,6 +94,7 @@ public final class RoleCommands {
                         .setRangeEnd(range.end()))
                 .build();
         var response = session.awaitOnce(AuthGrpc.getRoleGrantPermissionMethod(), request);
+        EarlierGrantCheck.run(session, request);
         session.print(Printable.ofHeader(response, response.getHeader(), "Role " + session.arg(0) + " updated"));
     }
 
