@@ -1,5 +1,7 @@
 package dev.cetera.ctl.backup.store;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -55,7 +57,11 @@ final class S3HttpClient implements SdkHttpClient {
         return new ExecutableHttpRequest() {
             @Override
             public HttpExecuteResponse call() throws IOException {
-                return send(convert(request));
+                try {
+                    return send(convert(request));
+                } catch (UncheckedIOException e) {
+                    throw requireNonNull(e.getCause()); // from the selection of the proxy
+                }
             }
 
             // Has no effect, because S3Bucket ends a request by an interrupt.

@@ -1,13 +1,18 @@
 package dev.cetera.ctl.backup.store;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.net.InetSocketAddress;
+import java.net.Proxy;
 import java.net.URI;
+import java.util.Base64;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.profiles.ProfileFile;
 
 /// The settings alone. No request is sent.
@@ -56,11 +61,50 @@ final class S3SettingsTest {
         assertThat(proxies.authorization(STORE).orElse("")).isEqualTo(usesProxy ? "Basic dXNlcjpwQHNz" : "");
     }
 
+    /// The expected values are those of Python's `urlparse` and `unquote`.
+    @ParameterizedTest
+    @CsvSource({
+        "http://user:p%40ss@proxy.test:3128, proxy.test, 3128, user:p@ss",
+        "http://user:p@ss@proxy.test:3128/, proxy.test, 3128, user:p@ss",
+        "http://user:p^s|s@proxy.test:3128, proxy.test, 3128, user:p^s|s",
+        "corp\\user:1+1 %zz:%C3%BC%@proxy.test, proxy.test, 80, corp\\user:1+1 %zz:ü%",
+        "//proxy.test:, proxy.test, 80, ''",
+        "http://[::1]:3128, [::1], 3128, ''"
+    })
+    void proxyUrlIsReadAsByTheAwsCli(String url, String host, int port, String login) {
+        var proxies = new ProxySettings(Map.of("https_proxy", url));
+
+        assertThat(proxies.select(STORE).getFirst().address())
+                .isEqualTo(InetSocketAddress.createUnresolved(host, port));
+        assertThat(proxies.authorization(STORE).orElse(""))
+                .isEqualTo(login.isEmpty() ? "" : "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8)));
+    }
+
     @Test
-    void invalidProxyIsReportedWithoutItsPassword() {
-        assertThatThrownBy(
-                        () -> new ProxySettings(Map.of("https_proxy", "socks5://user:secret@proxy.test")).select(STORE))
+    void anEmptyVariableInLowerCaseHidesTheOther() {
+        var url = "http://proxy.test";
+        assertThat(new ProxySettings(Map.of("https_proxy", "", "HTTPS_PROXY", url)).select(STORE))
+                .containsExactly(Proxy.NO_PROXY);
+        assertThat(new ProxySettings(Map.of("no_proxy", "", "NO_PROXY", "*", "HTTPS_PROXY", url)).select(STORE))
+                .doesNotContain(Proxy.NO_PROXY);
+    }
+
+    /// A URL parser takes the text before `/`, `?` or `#` for a host and a port, which later messages would name.
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "socks5://user:4711@proxy.test",
+                "https://proxy.test",
+                "http://user:4711/x@proxy.test",
+                "http://user:4711#x@proxy.test",
+                "http://user:p@4711?x@proxy.test",
+                "http://user:4711@",
+                "http://user:471100"
+            })
+    void invalidProxyIsReportedWithoutItsPassword(String url) {
+        assertThatThrownBy(() -> new ProxySettings(Map.of("https_proxy", url)).select(STORE))
                 .hasMessageStartingWith("HTTPS_PROXY: expected a URL")
-                .hasMessageNotContaining("secret");
+                .hasMessageNotContaining("4711")
+                .hasNoCause();
     }
 }
