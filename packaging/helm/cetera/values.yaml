@@ -28,6 +28,7 @@ extraEnv: []
 limits: []
 
 # Allows a client or peer port without mutual TLS, which every pod can then reach. It turns no TLS off.
+# A new release also needs it for one secret or issuer on both ports, with which every client can act as a member.
 allowOpenAccess: false
 
 # The chart renders only if both ports have mutual TLS, or with allowOpenAccess.

@@ -123,6 +123,54 @@ class ChartInteropTest {
     }
 
     @Test
+    void aNewReleaseHasOneCaForBothPortsOnlyOnRequest() throws Exception {
+        var issuers = "tls.client.certManager=true,tls.peer.certManager=true,tls.client.issuerRef.name=";
+        var shared = List.of(
+                "tls.client.secretName=tls,tls.peer.secretName=tls",
+                "tls.client.secretName=db-cetera-peer-tls,tls.peer.certManager=true",
+                issuers + "corp,tls.peer.issuerRef.name=corp,tls.peer.issuerRef.kind=Issuer",
+                issuers + "db-cetera-peer-ca");
+        for (var values : shared) {
+            var template = "template db CHART --set=" + values;
+            var refused = helm(template);
+            assertThat(refused.exitCode()).as(values).isOne();
+            assertThat(refused.log()).contains("act as a member", "a CA of its own", "allowOpenAccess=true", "Argo CD");
+            assertThat(helm(template + " " + OPEN).result())
+                    .contains("- --peer-client-cert-auth")
+                    .isEqualTo(helm(template + " --is-upgrade").result());
+        }
+        var existing = "template db CHART --set=initialClusterState=existing," + shared.getFirst();
+        assertThat(helm(existing).exitCode()).isZero();
+        var restored = helm(existing + ",restore.from=s3://backups/a");
+        assertThat(restored.exitCode()).isOne();
+        assertThat(restored.log()).contains("act as a member");
+        for (var values : List.of(
+                issuers + "corp",
+                issuers + "corp,tls.peer.issuerRef.name=peers",
+                issuers + "corp,tls.peer.issuerRef.name=corp,tls.peer.issuerRef.kind=ClusterIssuer",
+                "tls.client.secretName=a,tls.peer.secretName=b,tls.client.issuerRef.name=x,tls.peer.issuerRef.name=x")) {
+            assertThat(helm("template db CHART --set=" + values).exitCode())
+                    .as(values)
+                    .isZero();
+        }
+    }
+
+    @Test
+    void anUpgradeWithOneCaGoesOnAndSaysSo() throws Exception {
+        var _ = apiServer();
+        var upgrade = "upgrade --install db CHART --set=tls.client.secretName=tls,tls.peer.secretName=tls";
+        var first = helm(upgrade);
+        assertThat(first.exitCode()).isOne();
+        assertThat(first.log()).contains("allowOpenAccess=true");
+
+        assertThat(helm(upgrade + " " + OPEN).result()).contains("REVISION: 1", "can act as a member");
+        assertThat(helm(upgrade).result()).contains("REVISION: 2", "the secret tls", "can act as a member");
+        assertThat(helm(upgrade + ",tls.peer.secretName=peer").result())
+                .contains("REVISION: 3")
+                .doesNotContain("act as a member");
+    }
+
+    @Test
     void stopDelayIsOnByDefaultAndExtendsTheGracePeriod() throws Exception {
         var gracePeriod = "spec.template.spec.terminationGracePeriodSeconds";
         // Null removes the value, which a release of an older chart lacks too.
