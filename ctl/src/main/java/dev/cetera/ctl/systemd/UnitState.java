@@ -15,6 +15,9 @@ import java.util.stream.Stream;
 public record UnitState(Map<String, List<String>> properties) {
     private static final List<String> COMMANDS_BEFORE_START = List.of("ExecCondition", "ExecStartPre");
 
+    /// Earlier versions print the property under the second name.
+    private static final List<String> ENVIRONMENT_FILES = List.of("EnvironmentFiles", "EnvironmentFile");
+
     /// The reverse dependencies along which systemd propagates a stop.
     private static final List<String> DEPENDENTS =
             List.of("RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo");
@@ -27,6 +30,8 @@ public record UnitState(Map<String, List<String>> properties) {
                     List.of("Id", "Names", "LoadState", "ActiveState", "SubState", "Job", "InvocationID", "MainPID"),
                     List.of("ControlGroup", "KillMode", "NeedDaemonReload", "DropInPaths", "BindReadOnlyPaths"),
                     List.of("ExecStart", "Where", "StopWhenUnneeded"),
+                    List.of("WorkingDirectory", "Environment", "UnsetEnvironment"),
+                    ENVIRONMENT_FILES,
                     COMMANDS_BEFORE_START,
                     REQUIREMENTS,
                     DEPENDENTS)
@@ -149,6 +154,20 @@ public record UnitState(Map<String, List<String>> properties) {
                 .results()
                 .map(path -> Path.of(path.group(1)))
                 .findFirst();
+    }
+
+    /// Returns the words of `ExecStart=`, joined with spaces.
+    String startCommand() {
+        var arguments = ARGUMENTS.matcher(text("ExecStart"));
+        return arguments.find() ? arguments.group(1) : "";
+    }
+
+    List<Path> environmentFiles() {
+        return ENVIRONMENT_FILES.stream()
+                .flatMap(name -> properties.getOrDefault(name, List.of()).stream())
+                .filter(value -> value.startsWith("/"))
+                .map(value -> Path.of(value.replaceFirst(" \\(ignore_errors=\\w+\\)$", "")))
+                .toList();
     }
 
     List<String> requiredMounts() {

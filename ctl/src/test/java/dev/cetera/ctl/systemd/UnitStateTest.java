@@ -24,6 +24,27 @@ class UnitStateTest {
     }
 
     @Test
+    void theDeclaredLaunchHasTheVariablesOfTheUnitAndOfItsFiles(@TempDir Path dir) throws Exception {
+        Files.writeString(dir.resolve("1.env"), "A=file\nB=\n #C=comment\nARGS=\"--one \\\n --two=$$\"\nD=1\n");
+        Files.writeString(dir.resolve("2.env"), "D = '2'\r\n");
+        var launch = DeclaredLaunch.of(UnitState.parse("""
+                ExecStart={ path=/bin/etcd ; argv[]=/bin/etcd $ARGS --name=${A} ; ignore_errors=no ; pid=0 }
+                Environment=A=unit B=unit "E=two words" F=1
+                EnvironmentFiles=DIR/*.env (ignore_errors=no)
+                EnvironmentFiles=DIR/missing/etcd (ignore_errors=yes)
+                UnsetEnvironment=F
+                WorkingDirectory=!/srv
+                """.replace("DIR", dir.toString())));
+
+        assertThat(launch.arguments()).containsExactly("/bin/etcd", "--one", "--two=$$", "--name=file");
+        assertThat(launch.variables())
+                .containsOnlyKeys("A", "ARGS", "D", "E")
+                .containsEntry("D", "2")
+                .containsEntry("E", "two words");
+        assertThat(launch.directory()).isEqualTo(Path.of("/srv"));
+    }
+
+    @Test
     void quotedNamesAreUnquoted() {
         assertThat(UnitState.parse("RequiredBy=a.service \"b\\\\x2dc.service\"\nBoundBy=\n")
                         .directDependents())

@@ -9,6 +9,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +27,7 @@ record EtcdProgram(Path path, Version release) {
     static EtcdProgram at(Path path) throws CommandException, InterruptedException {
         String output;
         try {
-            output = printVersion(path);
+            output = run(path, "--version");
         } catch (IOException e) {
             throw Move.refusal("cannot run etcd's program " + path + " (" + e.getMessage() + "); install etcd there");
         }
@@ -38,14 +39,42 @@ record EtcdProgram(Path path, Version release) {
         return new EtcdProgram(path, release);
     }
 
-    private static String printVersion(Path path) throws IOException, InterruptedException {
+    /// Returns whether the program has a flag of text or a boolean one, and so reads its variable.
+    boolean knowsFlag(String name) throws IOException, InterruptedException {
+        return answer(run(path, "--" + name + "=false", "--version"), "etcd Version: ", "not defined: -" + name);
+    }
+
+    /// Returns whether the program reads a key, or a `section.key`, of a configuration file. It gets a file in
+    /// which the key has the wrong type. If it ignores the key, it ends on an invalid cluster state.
+    boolean knowsKey(String key) throws IOException, InterruptedException {
+        var file = Files.createTempFile("cetera-key-", ".yml");
+        try {
+            var probe = key.replace(".", ":\n  ") + ": {}\n";
+            Files.writeString(file, "data-dir: /dev/null/none\ninitial-cluster-state: none\n" + probe);
+            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
+            return answer(run(path, "--config-file", file.toString()), "cannot unmarshal", "unexpected clusterState");
+        } finally {
+            Files.delete(file);
+        }
+    }
+
+    private boolean answer(String output, String yes, String no) throws IOException {
+        if (!output.contains(yes) && !output.contains(no)) {
+            throw new IOException("cannot tell which settings " + path + " knows; it printed: "
+                    + output.lines().reduce("", (_, last) -> last));
+        }
+        return !output.contains(no);
+    }
+
+    private static String run(Path path, String... arguments) throws IOException, InterruptedException {
         var command = new ArrayList<String>();
         var owner = Files.readAttributes(path, "unix:uid,gid");
         if (!Integer.valueOf(0).equals(owner.get("uid"))) {
             // Its owner can replace it, so it must not run as root.
             command.addAll(List.of("chroot", "--userspec=+" + owner.get("uid") + ":+" + owner.get("gid"), "/"));
         }
-        command.addAll(List.of(path.toString(), "--version"));
+        command.add(path.toString());
+        command.addAll(List.of(arguments));
         var builder = new ProcessBuilder(command).redirectErrorStream(true).redirectInput(new File("/dev/null"));
         builder.environment().clear();
         if ("aarch64".equals(System.getProperty("os.arch"))) {
@@ -54,7 +83,7 @@ record EtcdProgram(Path path, Version release) {
         var process = builder.start();
         if (!process.waitFor(TIMEOUT)) {
             process.destroyForcibly();
-            throw new IOException("--version has not ended");
+            throw new IOException(String.join(" ", arguments) + " has not ended");
         }
         return new String(process.getInputStream().readAllBytes(), UTF_8);
     }

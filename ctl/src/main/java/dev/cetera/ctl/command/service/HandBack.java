@@ -74,6 +74,7 @@ record HandBack(Move move, Progress progress) {
                         ? Doctor.clusterVersion(files.directory()).orElse(null)
                         : health.version());
         ForceNewClusterCheck.ofCetera(files, health);
+        RestrictionCheck.run(move, etcd);
         guard.predict(preview);
         if (move.isConfirmed()) {
             Mover.move(move, Program.ETCD, move.newRecord(etcd, files, health), permit -> {

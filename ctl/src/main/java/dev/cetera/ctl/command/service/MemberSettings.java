@@ -13,9 +13,26 @@ import java.util.function.UnaryOperator;
 ///
 /// @param resolver converts a path of the process to one of the host
 record MemberSettings(List<String> arguments, Map<String, String> variables, UnaryOperator<Path> resolver) {
+    static String variable(String flag) {
+        return "ETCD_" + flag.toUpperCase(Locale.ROOT).replace('-', '_');
+    }
+
+    /// Returns whether a flag is among the arguments.
+    boolean hasFlag(String flag) {
+        return arguments.stream().anyMatch(argument -> argument.matches("--?" + flag + "(=.*)?"));
+    }
+
+    /// As [#value], for a flag that takes no further argument.
+    Optional<String> booleanValue(String flag) {
+        var explicit = arguments.stream()
+                .map(argument -> argument.matches("--?" + flag) ? argument + "=true" : argument)
+                .toList();
+        return new MemberSettings(explicit, variables, resolver).value(flag);
+    }
+
     /// Returns the last value of a flag that is no boolean, or else that of its variable.
     Optional<String> value(String flag) {
-        var value = variables.get("ETCD_" + flag.toUpperCase(Locale.ROOT).replace('-', '_'));
+        var value = variables.get(variable(flag));
         for (int i = 0; i < arguments.size(); i++) {
             var argument = arguments.get(i);
             if (argument.matches("--?" + flag) && i + 1 < arguments.size()) {

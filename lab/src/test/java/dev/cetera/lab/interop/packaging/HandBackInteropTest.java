@@ -77,6 +77,25 @@ class HandBackInteropTest {
         sandbox.run(TakeOverInteropTest.DEPENDENTS_RUN);
     }
 
+    @Test
+    void aRestrictionThatEtcdIgnoresIsRefusedUntilTheUnitHasLostIt() throws Exception {
+        unit.startEtcd(Shape.VARIABLES);
+        unit.takeOver();
+        sandbox.run("echo ETCD_TLS_MIN_VERSION=TLS1.3 >>/etc/etcd.env");
+        var ignored = "ignores ETCD_TLS_MIN_VERSION";
+
+        unit.assertRefuses("hand-back", ignored);
+        service.stop();
+        unit.assertRefuses("hand-back --yes --data-dir " + DATA_DIR, ignored);
+        service.restart();
+        sandbox.run("sed -i s/TLS1.3/TLS1.2/ /etc/etcd.env; echo ETCD_HOST_WHITELIST=127.0.0.1 >>/etc/etcd.env");
+        unit.assertRefuses("hand-back --yes --without-check", ignored, "restart the unit");
+        service.restart();
+
+        unit.handBack();
+        assertThat(unit.values()).isEqualTo("etcd");
+    }
+
     /// The unit has no `Type=`, so it is active before its launcher has become the JVM.
     @Test
     void ceteraRunsAgainIfTheDoctorObjects() throws Exception {
