@@ -4,8 +4,8 @@ import dev.cetera.config.Config;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.config.Url;
 import dev.cetera.disk.Disk;
+import dev.cetera.http.CorsAndHostFilter;
 import dev.cetera.http.HttpRouter;
-import dev.cetera.http.WebPageGuard;
 import dev.cetera.http.WebPolicy;
 import dev.cetera.listener.MuxListener;
 import dev.cetera.logs.Log;
@@ -25,7 +25,6 @@ import dev.cetera.rpc.service.Services;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.version.PresentedRelease;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -72,7 +71,7 @@ final class PeerPort implements AutoCloseable {
                     DiskMember.isNew(config) ? MuxListener.StartupPolicy.REFUSE : MuxListener.StartupPolicy.WAIT,
                     startupRoutes(config),
                     release,
-                    () -> List.of(new WebPageGuard(webPolicy), peerTransport.newHandler()),
+                    () -> CorsAndHostFilter.handlers(webPolicy, peerTransport.newHandler()),
                     ConnectionTimeouts.DEFAULT);
         } catch (Throwable failure) {
             transport.close();

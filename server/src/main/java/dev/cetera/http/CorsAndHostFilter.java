@@ -18,10 +18,11 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.ReferenceCountUtil;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Enforces a [WebPolicy] on a client port, responds to preflight requests, and adds the CORS headers to responses.
-/// Handles one request at a time. Confined to the event loop of one connection.
+/// Enforces a [WebPolicy]. On a port with CORS, it also responds to preflight requests and adds the CORS headers to
+/// responses. Handles one request at a time. Confined to the event loop of one connection.
 public final class CorsAndHostFilter extends ChannelDuplexHandler {
     private static final String ALLOWED_METHODS = "POST, GET, OPTIONS, PUT, DELETE";
     private static final String ALLOWED_HEADERS = "accept, content-type, authorization";
@@ -38,10 +39,13 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
         this.policy = policy;
     }
 
-    /// Returns the handlers to install between the HTTP codec and the request handlers. They admit one request at a
-    /// time.
-    public static List<ChannelHandler> handlers(WebPolicy policy) {
-        return List.of(new HttpPipeliningHandler(), new CorsAndHostFilter(policy));
+    /// Returns the handlers to install between the HTTP codec and the router. They admit one request at a time, so
+    /// that a refusal cannot overtake an earlier response.
+    ///
+    /// @param next the handlers for the admitted requests
+    public static List<ChannelHandler> handlers(WebPolicy policy, ChannelHandler... next) {
+        return Stream.concat(Stream.of(new HttpPipeliningHandler(), new CorsAndHostFilter(policy)), Stream.of(next))
+                .toList();
     }
 
     @Override
@@ -66,6 +70,9 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
         if (refusal != null) {
             respond(ctx, request, refusal);
             return false;
+        }
+        if (!policy.hasCors()) {
+            return true;
         }
         allowedOrigin = policy.allowedOrigin(request);
         if (request.method().name().equals("OPTIONS")) {

@@ -305,7 +305,6 @@ public final class HttpPipeline {
 
         private static Response errorResponse(Throwable decodeError) {
             return switch (decodeError) {
-                case WebPageGuard.RefusedException refused -> refused.response();
                 case TooLongHttpHeaderException _ -> Response.error(431, "431 Request Header Fields Too Large");
                 case TooLongHttpLineException _ -> Response.error(414, "414 Request URI Too Long");
                 default -> Response.error(400, "400 Bad Request");

@@ -127,6 +127,11 @@ public final class WebPolicy {
         return null;
     }
 
+    /// Returns whether the port responds to preflight requests, and can let other origins read its responses.
+    boolean hasCors() {
+        return port == Port.CLIENT;
+    }
+
     /// Returns the `Access-Control-Allow-Origin` for a request, or null if its response has no CORS headers.
     @Nullable
     String allowedOrigin(HttpRequest request) {

@@ -1,8 +1,8 @@
 package dev.cetera.listener;
 
+import dev.cetera.http.CorsAndHostFilter;
 import dev.cetera.http.HttpPipeline;
 import dev.cetera.http.HttpRouter;
-import dev.cetera.http.WebPageGuard;
 import dev.cetera.http.WebPolicy;
 import dev.cetera.http2.DirectServices;
 import dev.cetera.http2.ListenerContext;
@@ -28,7 +28,6 @@ import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /// A listener that serves HTTP/1.1 only, used for metrics. Thread-safe.
@@ -48,7 +47,7 @@ public final class HttpListener implements AutoCloseable {
                 gate,
                 () -> routerFuture.getNow(null),
                 gate,
-                () -> List.of(new WebPageGuard(webPolicy)),
+                () -> CorsAndHostFilter.handlers(webPolicy),
                 timeouts,
                 connections,
                 Connections.newGroup(),

@@ -49,15 +49,28 @@ final class WebPagesTest {
         member.close();
     }
 
-    private static int status(String listener, String request, String headers) throws IOException {
+    private static Socket connect(String listener) throws IOException {
         int port = switch (listener) {
             case "peer" -> PEER_PORT;
             case "metrics" -> METRICS_PORT;
             default -> member.address().getPort();
         };
+        var socket = new Socket(InetAddress.getLoopbackAddress(), port);
+        socket.setSoTimeout(20_000);
+        return socket;
+    }
+
+    /// Returns all responses to the requests, the last of which must lack the empty line after its headers.
+    private static String responses(String listener, String requests) throws IOException {
+        try (var socket = connect(listener)) {
+            socket.getOutputStream().write((requests + "Connection: close\r\n\r\n").getBytes(ISO_8859_1));
+            return new String(socket.getInputStream().readAllBytes(), ISO_8859_1);
+        }
+    }
+
+    private static int status(String listener, String request, String headers) throws IOException {
         var body = request.startsWith("P") ? "{}" : "";
-        try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-            socket.setSoTimeout(20_000);
+        try (var socket = connect(listener)) {
             var text = request + " HTTP/1.1\r\n" + headers + "Content-Length: " + body.length() + "\r\n\r\n" + body;
             socket.getOutputStream().write(text.getBytes(ISO_8859_1));
             var line = new BufferedReader(new InputStreamReader(socket.getInputStream(), ISO_8859_1)).readLine();
@@ -97,6 +110,26 @@ final class WebPagesTest {
         assertThat(status(listener, request, FOREIGN_ORIGIN)).isEqualTo(403);
         assertThat(status(listener, request, PAGE + BROWSER + origin)).isEqualTo(ofReboundPage);
         assertThat(status(listener, request, PAGE)).isEqualTo(ofProgram);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"client, /health", "metrics, /health", "peer, /members"})
+    void aRefusalDoesNotOvertakeAnEarlierResponse(String listener, String path) throws IOException {
+        var line = "GET " + path + " HTTP/1.1\r\n";
+
+        assertThat(responses(listener, line + PAGE + "\r\n" + line + FOREIGN_ORIGIN))
+                .startsWith("HTTP/1.1 200 ")
+                .containsOnlyOnce("HTTP/1.1 403 ");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"client, GET, true", "client, OPTIONS, true", "metrics, GET, false", "metrics, OPTIONS, false"})
+    void onlyTheClientPortHasCors(String listener, String method, boolean hasCors) throws IOException {
+        var response = responses(listener, method + " /health HTTP/1.1\r\nHost: etcd\r\nOrigin: http://localhost\r\n");
+
+        assertThat(response.contains("Access-Control-Allow-Origin: http://localhost"))
+                .as(response)
+                .isEqualTo(hasCors);
     }
 
     @Test

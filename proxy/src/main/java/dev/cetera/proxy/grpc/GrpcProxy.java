@@ -7,8 +7,8 @@ import dev.cetera.config.Settings;
 import dev.cetera.config.Url;
 import dev.cetera.endpoint.Hosts;
 import dev.cetera.http.BodyAdmissionHandler;
+import dev.cetera.http.CorsAndHostFilter;
 import dev.cetera.http.HttpRouter;
-import dev.cetera.http.WebPageGuard;
 import dev.cetera.http.WebPolicy;
 import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.listener.HttpListener;
@@ -206,7 +206,7 @@ public final class GrpcProxy implements AutoCloseable {
                         flags.get(ProxySetting.GRPC_KEEPALIVE_INTERVAL).toNanos(),
                         flags.get(ProxySetting.GRPC_KEEPALIVE_TIMEOUT).toNanos()),
                 new MuxListener.Traffic(metrics.receivedBytes, metrics.sentBytes),
-                () -> List.of(new WebPageGuard(webPolicy), new BodyAdmissionHandler(eventLoops.clientMemory())),
+                () -> CorsAndHostFilter.handlers(webPolicy, new BodyAdmissionHandler(eventLoops.clientMemory())),
                 ConnectionTimeouts.DEFAULT);
     }
 

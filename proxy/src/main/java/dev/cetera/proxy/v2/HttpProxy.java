@@ -25,7 +25,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -87,12 +86,10 @@ public final class HttpProxy implements AutoCloseable {
                 config.limits().maxRequestBytes(),
                 config.keepAlive(),
                 new MuxListener.Traffic(new Counter(), new Counter()),
-                () -> {
-                    var handlers = new ArrayList<>(CorsAndHostFilter.handlers(webPolicy));
-                    handlers.add(new RequestHandler(context, routes.keySet()));
-                    handlers.add(new BodyAdmissionHandler(eventLoops.clientMemory()));
-                    return handlers;
-                },
+                () -> CorsAndHostFilter.handlers(
+                        webPolicy,
+                        new RequestHandler(context, routes.keySet()),
+                        new BodyAdmissionHandler(eventLoops.clientMemory())),
                 ConnectionTimeouts.DEFAULT);
         try {
             file.createDirectory(); // only after binding, because it makes every later start a proxy start
