@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 /// reach a member under any name, so only a browser's `Host` is checked, unless `--host-whitelist` is set. TLS
 /// defeats rebinding, because the certificate lacks the page's name.
 ///
-/// A request is a browser's if it has an `Origin`. A WebSocket handshake, and a read of `/v2/`, `/debug/` or the
-/// peer port, is one if its `User-Agent` begins with `Mozilla/`. Any other WebSocket handshake is a library's. Its
-/// `Origin` may have any scheme and port, and any name if a reverse proxy has added a header such as
+/// A request is a browser's if it has an `Origin`. A WebSocket handshake, and a read of `/v2/`, `/debug/` or the peer
+/// port, is one if its `User-Agent` begins with `Mozilla/` and is not PowerShell's. Any other WebSocket handshake is a
+/// library's. Its `Origin` may have any scheme and port, and any name if a reverse proxy has added a header such as
 /// `X-Forwarded-For`. Immutable.
 public final class WebPolicy {
     private static final String WILDCARD = "*";
@@ -214,7 +214,8 @@ public final class WebPolicy {
     }
 
     private static boolean hasBrowserAgent(HttpRequest request) {
-        return request.headers().get("User-Agent", "").startsWith("Mozilla/");
+        var agent = request.headers().get("User-Agent", "");
+        return agent.startsWith("Mozilla/") && !agent.contains("PowerShell/");
     }
 
     private static boolean isWebSocket(HttpRequest request) {

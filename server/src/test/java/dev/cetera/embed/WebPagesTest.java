@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// With the default flags, each port of a member refuses the pages of other sites and serves programs.
 final class WebPagesTest {
@@ -130,6 +131,36 @@ final class WebPagesTest {
         assertThat(response.contains("Access-Control-Allow-Origin: http://localhost"))
                 .as(response)
                 .isEqualTo(hasCors);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "Mozilla/5.0 (Windows NT 10.0; Microsoft Windows 10.0.26100; en-US) PowerShell/7.6.0",
+                "Mozilla/5.0 (Windows NT; Windows NT 10.0; en-US) WindowsPowerShell/5.1.26100.1"
+            })
+    void powerShellIsServedUnderAnyNameButAPageThatPosesAsItCannotWrite(String agent) throws IOException {
+        var headers = PAGE + "User-Agent: " + agent + "\r\n";
+
+        assertThat(status("client", "GET /v2/keys", headers)).isEqualTo(200);
+        assertThat(status("client", "GET /debug/vars", headers)).isEqualTo(200);
+        assertThat(status("peer", "GET /members", headers)).isEqualTo(200);
+
+        assertThat(status("client", "POST /v3/kv/txn", headers + "Origin: http://page.example:2379\r\n"))
+                .isEqualTo(421);
+        assertThat(status("peer", "GET /members", headers + "Accept-Language: en\r\n"))
+                .isEqualTo(421);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "Mozilla/5.0 (Windows NT 10.0; Win64; x64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0",
+                "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0"
+            })
+    void aReboundPageCannotReadKeys(String agent) throws IOException {
+        assertThat(status("client", "GET /v2/keys", PAGE + "User-Agent: " + agent + "\r\n"))
+                .isEqualTo(421);
     }
 
     @Test
