@@ -116,7 +116,8 @@ public final class WebPolicy {
             var rule = port == Port.GRPC_PROXY ? "at a gRPC proxy" : "by --cors";
             return Response.error(403, "403 Forbidden: origin " + origin + " is not allowed " + rule);
         }
-        // An image, a script or a frame is requested without an Origin header.
+        // An image, a script or a frame is requested without an Origin header. Browsers send Sec-Fetch-Site only to
+        // loopback and over TLS. Elsewhere such a request is served, and its page cannot read the response.
         if (origin == null
                 && isGuardedRead(request)
                 && request.headers().contains("Sec-Fetch-Site", "cross-site", true)

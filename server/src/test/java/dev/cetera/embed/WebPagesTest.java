@@ -197,6 +197,23 @@ final class WebPagesTest {
                 .isEqualTo(421);
     }
 
+    /// Without TLS, a browser sends `Sec-Fetch-Site` only to loopback. To read a response, a script has to send its
+    /// `Origin`, or be given a CORS header.
+    @ParameterizedTest
+    @ValueSource(strings = {"/v2/keys", "/debug/vars"})
+    void aForeignLinkWithoutFetchMetadataIsServedButNotReadableByItsPage(String path) throws IOException {
+        var link = "GET " + path + " HTTP/1.1\r\nHost: etcd:2379\r\nReferer: http://page.example/\r\n" + BROWSER;
+        var allowedPage = "GET /version HTTP/1.1\r\nHost: etcd:2379\r\nOrigin: http://localhost\r\n\r\n";
+
+        assertThat(responses("client", link)).startsWith("HTTP/1.1 200 ").doesNotContainIgnoringCase("Access-Control-");
+        assertThat(responses("client", link + "Origin: http://page.example\r\n"))
+                .startsWith("HTTP/1.1 403 ")
+                .doesNotContainIgnoringCase("Access-Control-");
+        assertThat(responses("client", allowedPage + link))
+                .as("on a connection that an allowed page has used")
+                .containsOnlyOnce("Access-Control-Allow-Origin");
+    }
+
     @Test
     void aPageCannotStartAProfileThroughAnImage() throws IOException {
         var browser = "Host: localhost\r\n" + BROWSER + "Sec-Fetch-Site: ";
