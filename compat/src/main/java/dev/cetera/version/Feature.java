@@ -188,6 +188,9 @@ public enum Feature {
     /// `--enable-v2` is on by default.
     V2_API_BY_DEFAULT(before("3.4.0")),
 
+    /// A semicolon separates the parameters of a v2 request. Later releases reject it, as Go does from 1.17.
+    V2_SEMICOLON_SEPARATOR(before("3.4.0")),
+
     /// A member warns at startup about v2 keys, users and roles.
     V2_CONTENT_WARNING(since("3.5.0")),
 

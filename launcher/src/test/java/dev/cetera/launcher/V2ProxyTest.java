@@ -197,6 +197,15 @@ class V2ProxyTest {
     }
 
     @Test
+    void theMemberDecidesOnASemicolon() throws Exception {
+        clientUrls.add(serve(V2ProxyTest::echo));
+
+        assertThat(send(startAndAwaitEndpoints(), "PUT", "/v2/keys/k?value=a;b%3Bc")
+                        .body())
+                .startsWith("PUT /v2/keys/k?value=a;b%3Bc ");
+    }
+
+    @Test
     void forwardsRequestsAndResponsesWithTheirHeaders() throws Exception {
         clientUrls.add(serve(V2ProxyTest::echo));
         var proxy = startAndAwaitEndpoints();

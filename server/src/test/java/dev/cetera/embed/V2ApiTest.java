@@ -27,6 +27,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The v2 API of a running member, where it cannot be compared with etcd's: availability, limits and deliberate
 /// differences.
@@ -192,6 +194,37 @@ final class V2ApiTest {
                 .build();
         client.shutdownNow();
         client = HttpClient.newBuilder().sslContext(tls.context()).build();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"3.3", "3.4", "3.5"})
+    void aValueIsNotCutAtASemicolon(String release) throws Exception {
+        try (var member = start("--initial-cluster-release=" + release, "--enable-v2")) {
+            for (var form : List.of("value=host=db;sslmode=require", "value=a;", "value=a;ttl", "prevValue=a;b")) {
+                assertThat(List.of(send(member, "PUT /v2/keys/k", form), send(member, "PUT /v2/keys/k?" + form, "")))
+                        .allSatisfy(response -> assertThat(response)
+                                .startsWith("400 {\"errorCode\":210")
+                                .contains("invalid semicolon separator in query"));
+            }
+            assertThat(send(member, "GET /v2/keys/k", "")).startsWith("404 ");
+
+            assertThat(send(member, "PUT /v2/keys/k", "value=host=db%3Bsslmode=require"))
+                    .contains("\"value\":\"host=db;sslmode=require\"");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3.3, 200", "3.4, 400"})
+    void aSemicolonSeparatesParametersOnlyAtRelease33(String release, int status) throws Exception {
+        try (var member = start("--initial-cluster-release=" + release, "--enable-v2")) {
+            assertThat(send(member, "PUT /v2/keys/k", "value=a")).startsWith("201 ");
+
+            assertThat(send(member, "PUT /v2/keys/k", "value=b;prevValue=a&unknown=1;other=2"))
+                    .startsWith(status + " ");
+            assertThat(send(member, "GET /v2/keys/k?quorum=true;unknown=1;", ""))
+                    .startsWith(status + " ");
+            assertThat(send(member, "PUT /v2/keys/k", "value=b;ttl=60;c=d")).startsWith("400 ");
+        }
     }
 
     @Test

@@ -8,45 +8,75 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// URL-encoded parameters, parsed as etcd 3.3 does: `&` and `;` both separate them, and the first value of a name
-/// counts. Only expected names are kept, so a form of many parameters takes no memory. Confined to one thread.
+/// URL-encoded parameters, parsed as etcd does: the first value of a name counts. Only expected names are kept, so a
+/// form of many parameters takes no memory.
+///
+/// Where `;` is a separator, etcd cuts a value at one that the client did not encode. So between a user's text and the
+/// next `&`, each `;` must begin an expected parameter. Confined to one thread.
 final class Form {
+    private static final String SEMICOLON_ERROR = "invalid semicolon separator in query";
+
     private final Set<String> expectedNames;
+    private final Set<String> textNames;
+    private final boolean semicolonSeparates;
     private final Map<String, ByteString> values = new HashMap<>();
 
-    Form(Set<String> expectedNames) {
+    /// Creates an empty form.
+    ///
+    /// @param textNames the expected names whose values can be any text
+    /// @param semicolonSeparates whether `;` separates parameters as `&` does, or is an error
+    Form(Set<String> expectedNames, Set<String> textNames, boolean semicolonSeparates) {
         this.expectedNames = expectedNames;
+        this.textNames = textNames;
+        this.semicolonSeparates = semicolonSeparates;
     }
 
     /// Parses encoded parameters and adds them to the form.
     ///
-    /// @throws IllegalArgumentException with Go's message, at an invalid escape in any parameter
+    /// @throws IllegalArgumentException with Go's message, at an invalid escape or semicolon in any parameter
     void parse(ByteString encoded) {
+        if (!semicolonSeparates && hasSemicolon(encoded)) {
+            throw new IllegalArgumentException(SEMICOLON_ERROR); // Go prefers it to an earlier invalid escape
+        }
         var bytes = encoded.iterator();
         int start = 0;
         int equalsIndex = -1;
+        boolean followsText = false;
         for (int index = 0; index <= encoded.size(); index++) {
             byte b = bytes.hasNext() ? bytes.nextByte() : (byte) '&';
             if (b == '=' && equalsIndex < 0) {
                 equalsIndex = index;
             } else if (b == '&' || b == ';') {
-                if (equalsIndex >= 0) {
-                    add(encoded.substring(start, equalsIndex), encoded.substring(equalsIndex + 1, index));
-                } else if (index > start) {
-                    add(encoded.substring(start, index), ByteString.EMPTY);
+                boolean hasValue = equalsIndex >= 0;
+                var name = decode(encoded, start, hasValue ? equalsIndex : index)
+                        .toString(StandardCharsets.ISO_8859_1);
+                var value = hasValue ? decode(encoded, equalsIndex + 1, index) : ByteString.EMPTY;
+                boolean isExpected = expectedNames.contains(name);
+                if (followsText && !(isExpected && hasValue)) {
+                    throw new IllegalArgumentException(SEMICOLON_ERROR + "; encode a semicolon in a value as %3B");
                 }
+                if (isExpected) {
+                    values.putIfAbsent(name, value);
+                }
+                followsText = b == ';' && (followsText || textNames.contains(name));
                 start = index + 1;
                 equalsIndex = -1;
             }
         }
     }
 
-    private void add(ByteString encodedName, ByteString encodedValue) {
-        var name = PercentEncoding.decode(encodedName, true).toString(StandardCharsets.ISO_8859_1);
-        var value = PercentEncoding.decode(encodedValue, true);
-        if (expectedNames.contains(name)) {
-            values.putIfAbsent(name, value);
+    private static boolean hasSemicolon(ByteString encoded) {
+        var bytes = encoded.iterator();
+        while (bytes.hasNext()) {
+            if (bytes.nextByte() == ';') {
+                return true;
+            }
         }
+        return false;
+    }
+
+    private static ByteString decode(ByteString encoded, int start, int end) {
+        return start == end ? ByteString.EMPTY : PercentEncoding.decode(encoded.substring(start, end), true);
     }
 
     @Nullable

@@ -35,7 +35,7 @@ final class KeysEndpoint {
 
     CompletableFuture<Reply> serve(V2Call call) {
         long startNanos = time.nanos();
-        var parsed = KeysRequest.parse(call, time.unixNanos());
+        var parsed = KeysRequest.parse(call, node.release(), time.unixNanos());
         var key = call.path().substring(KeysRequest.PREFIX.length());
         return access.requireKey(call, key, parsed.request().getRecursive())
                 .thenCompose(_ -> serveAuthorized(call, parsed, startNanos))

@@ -6,6 +6,8 @@ import dev.cetera.golang.GoStrconv;
 import dev.cetera.golang.RawText;
 import dev.cetera.v2.V2Error.Code;
 import dev.cetera.v2.V2Store;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -37,6 +39,7 @@ record KeysRequest(Request request, boolean noValueOnSuccess) {
             "stream",
             "refresh",
             "noValueOnSuccess");
+    private static final Set<String> TEXT_NAMES = Set.of("value", "prevValue");
 
     /// etcd up to 3.5 treats a set of any key that contains this pattern as a member attributes update, and may panic.
     private static final Pattern MEMBER_ATTRIBUTES_PATH = Pattern.compile("/0/members/\\p{XDigit}{1,16}/attributes");
@@ -44,8 +47,8 @@ record KeysRequest(Request request, boolean noValueOnSuccess) {
     /// Checks the parameters in etcd's order, whether or not the method uses them.
     ///
     /// @throws V2Exception at the first invalid one
-    static KeysRequest parse(V2Call call, long nowUnixNanos) {
-        var form = parseForm(call);
+    static KeysRequest parse(V2Call call, Version release, long nowUnixNanos) {
+        var form = parseForm(call, release);
         var path = V2Store.KEYS_PREFIX + call.path().substring(PREFIX.length());
         if (path.endsWith("/")) {
             path = path.substring(0, path.length() - 1);
@@ -97,9 +100,9 @@ record KeysRequest(Request request, boolean noValueOnSuccess) {
     }
 
     /// Parses the form parameters. The body takes precedence over the query.
-    private static Form parseForm(V2Call call) {
+    private static Form parseForm(V2Call call, Version release) {
         var type = call.header("Content-Type").split(";", 2)[0].strip().toLowerCase(Locale.ROOT);
-        var form = new Form(PARAMETER_NAMES);
+        var form = new Form(PARAMETER_NAMES, TEXT_NAMES, Feature.V2_SEMICOLON_SEPARATOR.in(release));
         try {
             if (hasBody(call) && type.equals(FORM_TYPE)) {
                 form.parse(call.body());
