@@ -12,6 +12,7 @@ import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.logs.LogLines;
 import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TestCa.CertificateSpec;
 import io.netty.handler.ssl.JdkSslContext;
@@ -147,6 +148,28 @@ final class V2ApiTest {
         assertThat(send(member, "PUT /v2/auth/users/root", "{\"user\":\"root\",\"password\":\"p\"}"))
                 .startsWith("201 ");
         assertThat(send(member, "PUT /v2/auth/enable", "")).startsWith("200 ");
+    }
+
+    @Test
+    void enablingAuthWarnsWhileGuestsKeepAllKeys() throws Exception {
+        try (var member = start("--bcrypt-cost=4");
+                var log = new LogLines("etcdserver/auth")) {
+            enableV2Auth(member);
+            assertThat(send(member, "PUT /v2/keys/a", "value=1")).startsWith("201 ");
+            for (var kind : List.of("write", "read")) {
+                var revoke = "{\"role\":\"guest\",\"revoke\":{\"kv\":{\"" + kind + "\":[\"/*\"]}}}";
+                var disable = request(member, "DELETE /v2/auth/enable", "").header("Authorization", "Basic cm9vdDpw");
+                assertThat(send(disable)).startsWith("200 ");
+                assertThat(send(member, "PUT /v2/auth/roles/guest", revoke)).startsWith("200 ");
+                assertThat(send(member, "PUT /v2/auth/enable", "")).startsWith("200 ");
+            }
+
+            assertThat(log.lines)
+                    .filteredOn(line -> line.contains("without a login"))
+                    .satisfiesExactly(
+                            line -> assertThat(line).contains("still read and write all v2 keys", "role revoke guest"),
+                            line -> assertThat(line).contains("still read all v2 keys"));
+        }
     }
 
     @Test

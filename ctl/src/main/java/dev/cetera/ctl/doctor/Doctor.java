@@ -61,6 +61,7 @@ public final class Doctor {
                 if (target == null) {
                     AvailabilityChecks.checkUnpromotedLearners(members.reachable(), members.listed(), findings);
                     WebAccessCheck.run(client, members.reachable(), findings);
+                    V2GuestCheck.run(client, members.reachable(), findings);
                     SettingsCheck.run(client, members.reachable(), findings);
                 }
             }

@@ -21,6 +21,8 @@ final class AuthEndpoint {
 
     private static final Log LOG = Log.of("etcdserver/auth");
     private static final int MAX_LOGGED_CHARS = 128;
+    private static final String REVOKE_COMMAND =
+            "ETCDCTL_API=2 ceteractl --username root role revoke guest --path '/*' --readwrite";
 
     private final AuthKeys keys;
     private final RolesEndpoint roles;
@@ -66,9 +68,21 @@ final class AuthEndpoint {
         if (keys.user(User.ROOT) == null) {
             throw new V2Exception(409, "auth: No root user available, please create one");
         }
-        return keys.role(Role.GUEST.name()) == null
+        var enabled = keys.role(Role.GUEST.name()) == null
                 ? roles.create(Role.GUEST).thenCompose(_ -> keys.setEnabled(true))
                 : keys.setEnabled(true);
+        return enabled.thenRun(this::warnIfGuestsKeepAllKeys);
+    }
+
+    private void warnIfGuestsKeepAllKeys() {
+        var guest = keys.role(Role.GUEST.name());
+        boolean reads = guest != null && guest.permissions().allows("/", true, true);
+        boolean writes = guest != null && guest.permissions().allows("/", false, true);
+        if (reads || writes) {
+            LOG.warning("v2 auth is enabled, but clients without a login can still "
+                    + (reads && writes ? "read and write" : reads ? "read" : "write")
+                    + " all v2 keys through the role guest; to end that, run: " + REVOKE_COMMAND);
+        }
     }
 
     private static CompletableFuture<Reply> logChange(V2Call call, CompletableFuture<Reply> change) {
