@@ -211,10 +211,12 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
         return count;
     }
 
-    /// Handles a malformed message. A stream that has started is half-closed and ignores the rest of the body; any
-    /// other call fails.
+    /// Handles a malformed message. As in etcd, a stream that has started is half-closed and ignores the rest of
+    /// the body, and any other call fails. A misspelled field, which etcd accepts, always fails the call.
     private void handleMalformed(MalformedRequestException cause) {
-        if (call != null) {
+        if (cause.isMisspelling()) {
+            reject(Status.INVALID_ARGUMENT.withDescription(cause.getMessage()));
+        } else if (call != null) {
             inputClosed = true;
             call.halfClose();
         } else {

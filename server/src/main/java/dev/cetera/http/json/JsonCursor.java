@@ -23,6 +23,11 @@ final class JsonCursor {
         this.position = start;
     }
 
+    /// Returns a cursor that reads on from here without moving this one.
+    JsonCursor copy() {
+        return new JsonCursor(text, position);
+    }
+
     private byte peek() {
         position = JsonSyntax.skipWhitespace(text, position, text.length);
         return text[position];

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Parses a request message from JSON as leniently as etcd's gateway, and with the same error messages. It accepts
 /// original or camel-case field names, bare or quoted numbers, enums by name or number, and bytes as Base64 or as an
-/// array. Unknown fields are ignored, and the last of several values for a field wins. Immutable.
+/// array. Unknown fields are ignored, except for [MisspelledFields], and the last of several values for a field wins.
+/// Immutable.
 final class RequestReader {
     /// The maximum nesting depth of messages, the same as in the gRPC services.
     private static final int MAX_DEPTH = 100;
@@ -68,12 +69,22 @@ final class RequestReader {
             throw new MalformedRequestException("exceeded max depth");
         }
         var fields = FIELDS.computeIfAbsent(builder.getDescriptorForType(), RequestReader::fieldsByName);
+        long presentFields = 0;
+        MisspelledFields misspelled = null;
         in.enter();
         while (in.hasNext()) {
-            var field = fields.get(in.readName());
+            var name = in.readName();
+            var field = fields.get(name);
             if (field == null) {
+                if (misspelled == null) {
+                    misspelled = new MisspelledFields(builder.getDescriptorForType());
+                }
+                misspelled.add(name, in);
                 in.skip();
-            } else if (field.isRepeated()) {
+                continue;
+            }
+            presentFields |= 1L << field.getIndex();
+            if (field.isRepeated()) {
                 readElements(in, builder, field, depth);
             } else if (in.kind() == Kind.NULL && field.getJavaType() == JavaType.MESSAGE) {
                 in.skip();
@@ -82,6 +93,9 @@ final class RequestReader {
                 var value = readValue(in, builder, field, depth);
                 builder.setField(field, value == null ? field.getDefaultValue() : value);
             }
+        }
+        if (misspelled != null) {
+            misspelled.requireNoneLost(presentFields);
         }
     }
 

@@ -25,6 +25,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// The gateway of a real member, byte by byte. The expected responses are those of etcd 3.3.27. The
 /// tests share the member; each has keys of its own.
@@ -126,6 +128,65 @@ final class GatewayTest {
         assertThat(post("/v3beta/watch", "abc"))
                 .startsWith("HTTP/1.1 500 ")
                 .endsWith("{\"error\":\"invalid character 'a' looking for beginning of value\",\"code\":2}");
+    }
+
+    @Test
+    void aRequestWithAMisspelledFieldChangesNothing() throws IOException {
+        var key = "\"key\":\"" + base64("misspelled") + "\"";
+        var txn = "{\"success\":[{\"request_put\":{" + key + "}}],\"compares\":[{" + key + "}]}";
+
+        assertThat(post("/v3beta/kv/txn", txn))
+                .startsWith("HTTP/1.1 400 ")
+                .endsWith("{\"error\":\"unknown field \\\"compares\\\" in etcdserverpb.TxnRequest;"
+                        + " did you mean \\\"compare\\\"?\",\"code\":3}");
+        assertThat(post("/v3beta/kv/range", "{" + key + "}")).doesNotContain("kvs");
+
+        assertThat(post("/v3beta/kv/txn", txn.replace("compares", "compare"))).contains("\"succeeded\":true");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '~', textBlock = """
+            lease/keepalive ~ {"ID":1} ~ {"id":1} ~ ID
+            watch ~ {"create_request":{"key":"dw=="}} ~ {"create_request":{"key":"dw==","PrevKv":true}} ~ prev_kv
+            """)
+    void aMisspelledFieldEndsAStreamWithAnError(String path, String right, String wrong, String field)
+            throws IOException {
+        var hint = "did you mean \\\"" + field + "\\\"?";
+        assertThat(post("/v3beta/" + path, wrong + right))
+                .startsWith("HTTP/1.1 400 ")
+                .endsWith(hint + "\",\"code\":3}");
+
+        try (var socket = member.connect()) {
+            var out = socket.getOutputStream();
+            var in = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
+            var head = "POST /v3beta/" + path + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: "
+                    + (right + wrong).length() + "\r\n\r\n";
+            out.write((head + right).getBytes(StandardCharsets.UTF_8));
+            assertThat(in.lines().anyMatch(line -> line.startsWith("{\"result\":")))
+                    .isTrue();
+
+            out.write(wrong.getBytes(StandardCharsets.UTF_8));
+            assertThat(in.lines().filter(line -> line.startsWith("{")))
+                    .singleElement()
+                    .asString()
+                    .startsWith("{\"error\":{\"grpc_code\":3,\"http_code\":400,")
+                    .contains(hint);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '~', textBlock = """
+            3.5 ~ {"error":TEXT,"code":3,"message":TEXT}
+            3.7 ~ {"code":3,"message":TEXT}
+            """)
+    void aMisspelledFieldHasTheErrorFormatOfTheRelease(String release, String format, @TempDir Path dir)
+            throws Exception {
+        var text = "\"unknown field \\\"ttl\\\" in etcdserverpb.LeaseGrantRequest; did you mean \\\"TTL\\\"?\"";
+        try (var newer = new RunningMember(dir, "--initial-cluster-release=" + release)) {
+            assertThat(newer.sendRaw(request("POST /v3/lease/grant", "Connection: close\r\n", "{\"ttl\":3600}")))
+                    .startsWith("HTTP/1.1 400 ")
+                    .endsWith(format.replace("TEXT", text));
+        }
     }
 
     @Test

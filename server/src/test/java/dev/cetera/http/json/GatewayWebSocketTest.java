@@ -174,6 +174,22 @@ final class GatewayWebSocketTest {
     }
 
     @Test
+    void aMisspelledFieldInALaterMessageEndsTheCall() throws Exception {
+        var listener = new RecordingListener();
+        var socket = open("/v3beta/lease/keepalive", listener);
+        try {
+            socket.sendText("{\"ID\":1}", true).join();
+            assertThat(listener.next()).startsWith("{\"result\":");
+
+            socket.sendText("{\"id\":1}", true).join();
+            assertThat(listener.next()).contains("did you mean \\\"ID\\\"?");
+            assertThat(listener.next()).isEqualTo("closed 1000");
+        } finally {
+            socket.abort(); // closing the client waits for its sockets
+        }
+    }
+
+    @Test
     void oversizedFrameClosesTheSocketWith1009() throws IOException {
         var upgrade = """
                 GET /v3beta/watch HTTP/1.1

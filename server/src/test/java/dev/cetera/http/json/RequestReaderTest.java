@@ -137,7 +137,7 @@ final class RequestReaderTest {
     @Test
     void fieldsAcceptOriginalAndCamelCaseNames() throws MalformedRequestException {
         assertThat(range("{\"range_end\":\"AA==\"}")).isEqualTo(range("{\"rangeEnd\":\"AA==\"}"));
-        assertThat(range("{\"RANGE_END\":\"AA==\",\"nix\":{\"a\":[1,{\"b\":\"}\\\"\"}]}}"))
+        assertThat(range("{\"RANGE-END\":\"AA==\",\"nix\":{\"a\":[1,{\"b\":\"}\\\"\"}]}}"))
                 .isEqualTo(RangeRequest.getDefaultInstance());
     }
 
