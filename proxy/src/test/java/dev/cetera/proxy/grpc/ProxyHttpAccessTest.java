@@ -33,6 +33,18 @@ class ProxyHttpAccessTest {
         }
     }
 
+    /// A gateway at the proxy would call the members with the proxy's own certificate.
+    @Test
+    void theProxyHasNoGateway(@TempDir Path dir) throws Exception {
+        try (var member = new RunningMember(dir, "--unsafe-no-fsync");
+                var proxy = new RunningProxy(member.address())) {
+            for (var path : List.of("/v3/kv/range", "/v3beta/kv/range", "/v3/watch")) {
+                assertThat(status(member.address().getPort(), path, "")).isEqualTo("405");
+                assertThat(status(proxy.address().getPort(), path, "")).isEqualTo("404");
+            }
+        }
+    }
+
     @Test
     void pagesAreRefusedAndAuthenticationKeepsProfilesLocal(@TempDir Path dir) throws Exception {
         int metricsPort = LoopbackPorts.freePort();
