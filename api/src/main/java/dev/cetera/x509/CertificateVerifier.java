@@ -106,7 +106,8 @@ public final class CertificateVerifier {
         new ChainSearch(peerCertificates, SERVER_AUTH, byCommonName).run();
     }
 
-    /// Returns each valid path of a client's certificates, leaf first; none if they are not trusted. A path does not end
+    /// Returns each valid path of a client's certificates, leaf first; none if they are not trusted. A path does not
+    /// end
     /// at the first trusted CA, but continues through the trusted CAs that have issued it.
     public List<List<X509Certificate>> clientPaths(List<X509Certificate> peerCertificates) {
         return new ChainSearch(peerCertificates, CLIENT_AUTH, false).findAll();
@@ -243,7 +244,10 @@ public final class CertificateVerifier {
             } else {
                 extend();
             }
-            return chains.stream().flatMap(CertificateVerifier.this::continuations).distinct().toList();
+            return chains.stream()
+                    .flatMap(CertificateVerifier.this::continuations)
+                    .distinct()
+                    .toList();
         }
 
         private boolean extend() {

@@ -79,8 +79,11 @@ public record Pem(String type, byte[] der) {
         boolean isInBlock = false;
         for (int number = 1; number <= lines.size(); number++) {
             var line = lines.get(number - 1);
-            boolean isCut = number == lines.size() && !line.isEmpty() && otherText.endsWith(line) && BEGIN.startsWith(line);
-            if (isCut || BEGIN_LINE.matcher(line).lookingAt() || (!isInBlock && END_LINE.matcher(line).lookingAt())) {
+            boolean isCut =
+                    number == lines.size() && !line.isEmpty() && otherText.endsWith(line) && BEGIN.startsWith(line);
+            if (isCut
+                    || BEGIN_LINE.matcher(line).lookingAt()
+                    || (!isInBlock && END_LINE.matcher(line).lookingAt())) {
                 skipped.add(number);
             }
             if (line.contains("-BEGIN ") || line.contains("-END ")) {

@@ -70,7 +70,8 @@ class GrantPermissionTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"readwrite, read, writing", "readwrite, write, reading", "write, read, writing", "read, write, reading"})
+    @CsvSource({"readwrite, read, writing", "readwrite, write, reading", "write, read, writing", "read, write, reading"
+    })
     void aGrantFailsIfAnEarlierOneAllowsMore(String earlier, String later, String excess) {
         assertThat(grant(earlier + " /shop/ --prefix")).isEqualTo(UPDATED);
 

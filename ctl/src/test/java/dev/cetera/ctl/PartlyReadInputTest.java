@@ -131,7 +131,9 @@ class PartlyReadInputTest {
     @ParameterizedTest
     @CsvSource({"./ctl put k </dev/null", "{ cat >/dev/null; ./ctl put k; } <env"})
     void anInputWithNothingLeftHasTheErrorOfEtcdctl(String script) throws Exception {
-        assertThat(run("sh", script)).contains("needs 1 argument and input from stdin").endsWith("128");
+        assertThat(run("sh", script))
+                .contains("needs 1 argument and input from stdin")
+                .endsWith("128");
         assertThat(stored).isEmpty();
     }
 }

@@ -134,7 +134,8 @@ final class CheckConfigTest {
             args.add(flag + "=" + crl);
             var result = run(args, Map.of());
             assertThat(result.code()).isEqualTo(1);
-            assertThat(result.err()).contains(crl + ": malformed", "line " + (list.lines().count() + 1));
+            assertThat(result.err())
+                    .contains(crl + ": malformed", "line " + (list.lines().count() + 1));
         }
     }
 

@@ -131,14 +131,18 @@ class RevocationTest {
                 scope.closing(starts.get(0).get()), scope.closing(starts.get(1).get()));
         var former = identity(bob);
         var context = TlsContexts.context(caFile, former.certificate(), former.key(), TlsContexts.Checks.ALL);
-        var ends = List.of(request(context, ports.get(0), VERSION, "200"), request(context, ports.get(1), VERSION, "200"));
+        var ends =
+                List.of(request(context, ports.get(0), VERSION, "200"), request(context, ports.get(1), VERSION, "200"));
 
         TestCa.replace(crl, sub.crl(bob).text());
 
         ends.forEach(end -> await("the former member's connection is closed", TIMEOUT, end::isDone));
         for (var member : members) {
             var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k"));
-            assertThat(KVGrpc.newBlockingStub(member.channel()).put(put.build()).getHeader().getRevision())
+            assertThat(KVGrpc.newBlockingStub(member.channel())
+                            .put(put.build())
+                            .getHeader()
+                            .getRevision())
                     .isGreaterThan(1);
         }
     }
@@ -209,10 +213,15 @@ class RevocationTest {
     /// Returns the end of each connection.
     private Map<String, Future<?>> connectEverywhere(Identity certificate) throws Exception {
         var settings = new Config.Tls(
-                certificate.certificate().toString(), certificate.key().toString(), "", caFile.toString(), "", false, false);
+                certificate.certificate().toString(),
+                certificate.key().toString(),
+                "",
+                caFile.toString(),
+                "",
+                false,
+                false);
         var tls = ClientTls.open(settings, TlsPolicy.DEFAULT, AllowedNames.ANY, "");
-        var context =
-                TlsContexts.context(caFile, certificate.certificate(), certificate.key(), TlsContexts.Checks.ALL);
+        var context = TlsContexts.context(caFile, certificate.certificate(), certificate.key(), TlsContexts.Checks.ALL);
         return Map.of(
                 "gRPC", watch(tls, clientPort),
                 "the gateway", request(context, clientPort, WATCH, "200"),

@@ -296,7 +296,8 @@ public final class Listeners {
             var names = TlsSettings.clientNames(config);
             tls = memberCertificates != null
                     ? memberCertificates.server(Port.CLIENT, policy, names)
-                    : openServerTls(TlsSide.CLIENT, clientTlsConfig, url, new ServerTls.Rules(names, Config.PeerAddress.ANY));
+                    : openServerTls(
+                            TlsSide.CLIENT, clientTlsConfig, url, new ServerTls.Rules(names, Config.PeerAddress.ANY));
             tls = tls.withObserver(seenCertificates::onConnect);
             clientTls = tls;
         }

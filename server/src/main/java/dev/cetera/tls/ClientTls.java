@@ -94,7 +94,8 @@ public final class ClientTls {
         var material = tls.materialSupplier();
         var monitor = new RevocationMonitor(() -> {
             var own = material.get().certifiedKey();
-            return new WithOwnCertificate(crlFile.listsOrNone(), own == null ? null : own.chain().getFirst());
+            return new WithOwnCertificate(
+                    crlFile.listsOrNone(), own == null ? null : own.chain().getFirst());
         });
         return new ClientTls(tls, material, monitor);
     }

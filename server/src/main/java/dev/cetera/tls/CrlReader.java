@@ -78,7 +78,9 @@ final class CrlReader {
                 throw new DamagedException(file, place + e.getMessage());
             }
             offset = der.length - in.available();
-        } while (!new String(der, offset, in.available(), StandardCharsets.ISO_8859_1).trim().isEmpty());
+        } while (!new String(der, offset, in.available(), StandardCharsets.ISO_8859_1)
+                .trim()
+                .isEmpty());
         return lists;
     }
 }

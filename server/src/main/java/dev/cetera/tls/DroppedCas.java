@@ -21,7 +21,8 @@ record DroppedCas(String activeId, Set<String> droppedIds, Set<X509Certificate> 
                 .map(Subjects::issuerId)
                 .filter(droppedIds::contains)
                 .findFirst()
-                .filter(_ -> knownCas.stream().noneMatch(ca -> vouchesFor(ca, chain.sent().getFirst())))
+                .filter(_ -> knownCas.stream()
+                        .noneMatch(ca -> vouchesFor(ca, chain.sent().getFirst())))
                 .map(id -> new Revocation("cluster CA " + id + " was dropped", true))
                 .orElse(null);
     }

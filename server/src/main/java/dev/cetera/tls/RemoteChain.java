@@ -9,7 +9,8 @@ import java.util.List;
 /// @param sent what the other side has sent, leaf first
 /// @param paths each valid path from that leaf through the trusted CAs; empty if they were not searched
 /// @param cas the trusted CAs
-record RemoteChain(Role role, List<X509Certificate> sent, List<List<X509Certificate>> paths, List<X509Certificate> cas) {
+record RemoteChain(
+        Role role, List<X509Certificate> sent, List<List<X509Certificate>> paths, List<X509Certificate> cas) {
     enum Role {
         /// It has connected to a listener.
         CALLER,

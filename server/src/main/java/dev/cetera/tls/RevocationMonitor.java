@@ -160,7 +160,8 @@ public final class RevocationMonitor {
             if (revokedPolls > GRACE_POLLS) {
                 remove(this);
                 LOG.warning("closing the connection with " + connection.remoteAddress() + " (" + reason
-                        + "); its certificate has the " + RejectedCertificate.describe(chain.sent().getFirst()));
+                        + "); its certificate has the "
+                        + RejectedCertificate.describe(chain.sent().getFirst()));
                 connection.abort();
             } else if (revokedPolls > 0 || supersededPolls % REMINDER_POLLS == 1) {
                 connection.replace(revokedPolls > 0 ? Cause.REVOKED : Cause.SUPERSEDED);

@@ -112,7 +112,9 @@ public final class ServerTls {
     /// @param connection called only if the connection can be revoked
     public Runnable monitor(SSLSession session, Supplier<RevocationMonitor.Connection> connection) {
         var chain = monitor == null ? List.<X509Certificate>of() : peerCertificates(session);
-        return monitor == null || chain.isEmpty() ? () -> {} : monitor.add(sessions.get().chain(chain), null, connection.get());
+        return monitor == null || chain.isEmpty()
+                ? () -> {}
+                : monitor.add(sessions.get().chain(chain), null, connection.get());
     }
 
     /// Checks that a certificate and a key can be read and match each other.

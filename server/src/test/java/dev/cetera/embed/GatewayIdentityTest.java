@@ -88,7 +88,8 @@ final class GatewayIdentityTest {
         var tls = GrpcSslContexts.forClient()
                 .trustManager(ca.certificate())
                 .keyManager(certificate.keys().getPrivate(), certificate.x509());
-        var channel = NettyChannelBuilder.forAddress("127.0.0.1", member.address().getPort())
+        var channel = NettyChannelBuilder.forAddress(
+                        "127.0.0.1", member.address().getPort())
                 .sslContext(tls.build())
                 .build();
         try {
@@ -128,7 +129,10 @@ final class GatewayIdentityTest {
                 socket.setTcpNoDelay(true);
                 socket.getOutputStream().write(request.getBytes(UTF_8));
                 var in = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
-                return in.lines().filter(line -> line.startsWith("{")).findFirst().orElseThrow();
+                return in.lines()
+                        .filter(line -> line.startsWith("{"))
+                        .findFirst()
+                        .orElseThrow();
             }
         }
     }

@@ -214,10 +214,12 @@ class CrlsTest {
             trusted.addAll(cas);
             for (int i = 0; i < 9; i++) {
                 var parent = cas.get(random.nextInt(cas.size()));
-                int serial = (parent.parent() == null ? 2 : 1) + children(parent).size();
+                int serial =
+                        (parent.parent() == null ? 2 : 1) + children(parent).size();
                 TestNode node;
                 if (i < 3 || (i < 6 && random.nextBoolean())) {
-                    node = parent.ca("ca" + parent.path().size() + "-" + (hasNamesakes ? random.nextInt(2) : i), serial);
+                    node = parent.ca(
+                            "ca" + parent.path().size() + "-" + (hasNamesakes ? random.nextInt(2) : i), serial);
                     cas.add(node);
                     if (trusted.contains(parent) && random.nextBoolean()) {
                         trusted.add(node);
@@ -247,7 +249,8 @@ class CrlsTest {
         /// Returns the CAs that the CA file lacks, and sometimes further ones.
         List<TestNode> sent(TestNode leaf) {
             var path = leaf.path();
-            int needed = (int) path.stream().filter(node -> !trusted.contains(node)).count();
+            int needed =
+                    (int) path.stream().filter(node -> !trusted.contains(node)).count();
             return path.subList(0, random.nextInt(needed, path.size() + 1));
         }
 
@@ -281,7 +284,9 @@ class CrlsTest {
 
         messages.clear();
         var listener = ServerTls.open(own, TlsPolicy.DEFAULT, ServerTls.Rules.NONE);
-        record(Effect.CALLER_REFUSED, connect(ClientTls.open(other, TlsPolicy.DEFAULT, AllowedNames.ANY, ""), listener));
+        record(
+                Effect.CALLER_REFUSED,
+                connect(ClientTls.open(other, TlsPolicy.DEFAULT, AllowedNames.ANY, ""), listener));
         var dialer = ClientTls.openForPeers(own, TlsPolicy.DEFAULT, AllowedNames.ANY, "");
         record(Effect.SERVER_REFUSED, connect(dialer, ServerTls.open(other, TlsPolicy.DEFAULT, ServerTls.Rules.NONE)));
 

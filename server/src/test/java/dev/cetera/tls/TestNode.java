@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 ///
 /// @param parent null for a root
-public record TestNode(X509Certificate x509, KeyPair keys, @Nullable TestNode parent) {
+public record TestNode(
+        X509Certificate x509, KeyPair keys, @Nullable TestNode parent) {
     public static TestNode root(String name, int serial) {
         return create(null, name, serial, true, newKeys());
     }
@@ -135,7 +136,9 @@ public record TestNode(X509Certificate x509, KeyPair keys, @Nullable TestNode pa
                 builder.addCRLEntry(
                         node.x509.getSerialNumber(),
                         day(-5),
-                        isIndirect ? new Extensions(Extension.create(Extension.certificateIssuer, true, issuer)) : null);
+                        isIndirect
+                                ? new Extensions(Extension.create(Extension.certificateIssuer, true, issuer))
+                                : null);
             }
             return new Pem("X509 CRL", builder.build(signer(keys)).getEncoded());
         } catch (IOException | GeneralSecurityException | OperatorCreationException e) {
@@ -157,7 +160,8 @@ public record TestNode(X509Certificate x509, KeyPair keys, @Nullable TestNode pa
     }
 
     public Path writeKey(Path file) throws IOException {
-        return Files.writeString(file, new Pem(Pem.PRIVATE_KEY, keys.getPrivate().getEncoded()).text());
+        return Files.writeString(
+                file, new Pem(Pem.PRIVATE_KEY, keys.getPrivate().getEncoded()).text());
     }
 
     @Override

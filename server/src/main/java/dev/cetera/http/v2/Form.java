@@ -48,8 +48,8 @@ final class Form {
                 equalsIndex = index;
             } else if (b == '&' || b == ';') {
                 boolean hasValue = equalsIndex >= 0;
-                var name = decode(encoded, start, hasValue ? equalsIndex : index)
-                        .toString(StandardCharsets.ISO_8859_1);
+                var name =
+                        decode(encoded, start, hasValue ? equalsIndex : index).toString(StandardCharsets.ISO_8859_1);
                 var value = hasValue ? decode(encoded, equalsIndex + 1, index) : ByteString.EMPTY;
                 boolean isExpected = expectedNames.contains(name);
                 if (followsText && !(isExpected && hasValue)) {

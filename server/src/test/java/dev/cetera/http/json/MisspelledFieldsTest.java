@@ -99,9 +99,8 @@ final class MisspelledFieldsTest {
     /// Checks each field of the message that a path of fields leads to, and of those below it.
     private static void checkFields(Random random, Message request, List<FieldDescriptor> path)
             throws MalformedRequestException {
-        var type = path.isEmpty()
-                ? request.getDescriptorForType()
-                : path.getLast().getMessageType();
+        var type =
+                path.isEmpty() ? request.getDescriptorForType() : path.getLast().getMessageType();
         for (var field : type.getFields()) {
             var dialect = Dialect.values()[random.nextInt(Dialect.values().length)];
             var name = misspell(random, field);

@@ -80,7 +80,8 @@ final class ProxySettings extends ProxySelector {
             int port = url.group("port") == null ? HTTP_PORT : Integer.parseInt(url.group("port"));
             var login = url.group("login");
             if (port <= MAX_PORT) {
-                return Optional.of(new ProxyUrl(url.group("host"), port, login == null ? null : basicAuthorization(login)));
+                return Optional.of(
+                        new ProxyUrl(url.group("host"), port, login == null ? null : basicAuthorization(login)));
             }
         }
         throw new IllegalArgumentException(name.toUpperCase(Locale.ROOT)
@@ -90,7 +91,8 @@ final class ProxySettings extends ProxySelector {
 
     /// As in Python, `+` and a `%` without two hexadecimal digits stand for themselves.
     private static String basicAuthorization(String login) {
-        var decoded = URLDecoder.decode(login.replaceAll("%(?!\\p{XDigit}{2})", "%25").replace("+", "%2B"), UTF_8);
+        var decoded =
+                URLDecoder.decode(login.replaceAll("%(?!\\p{XDigit}{2})", "%25").replace("+", "%2B"), UTF_8);
         return "Basic " + Base64.getEncoder().encodeToString(decoded.getBytes(UTF_8));
     }
 

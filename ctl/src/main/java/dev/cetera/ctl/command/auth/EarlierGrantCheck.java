@@ -28,7 +28,8 @@ final class EarlierGrantCheck {
         var excess = granted.getPermType() == Permission.Type.READ ? "writing" : "reading";
         List<Permission> permissions;
         try {
-            var request = AuthRoleGetRequest.newBuilder().setRole(grant.getName()).build();
+            var request =
+                    AuthRoleGetRequest.newBuilder().setRole(grant.getName()).build();
             permissions =
                     session.callIdempotent(AuthGrpc.getRoleGetMethod(), request).getPermList();
         } catch (CommandException e) {

@@ -33,7 +33,8 @@ final class ConfigKeys {
             return List.of(allowed.group(1) + SECTION + "." + allowed.group(2), flag);
         }
         var tls = TLS.matcher(flag);
-        return List.of(tls.matches() ? (tls.group(1) == null ? "client" : "peer") + SECTION + "." + tls.group(2) : flag);
+        return List.of(
+                tls.matches() ? (tls.group(1) == null ? "client" : "peer") + SECTION + "." + tls.group(2) : flag);
     }
 
     /// Returns the value of each key. A list is joined with commas, and null is empty.

@@ -47,7 +47,8 @@ final class V2GuestInteropTest {
         assertThat(cluster.status(member).getRaftIndex() - index).isEqualTo(entriesOfOtherChecks);
         assertThat(member.get("/v2/keys/k").body()).contains("secret");
 
-        var command = report.findingsOf(CHECK).getFirst().remedy().lines().toList().getLast();
+        var command =
+                report.findingsOf(CHECK).getFirst().remedy().lines().toList().getLast();
         // The password replaces the prompt, and no shell removes the quotes.
         Ceteractl.runV2(
                 member,
