@@ -21,6 +21,7 @@ class FeatureTest {
             Map.entry(Feature.V2_API, "+3.3.27 +3.5.33 -3.6.0 -3.7.1"),
             Map.entry(Feature.V2_PROXY_FALLBACK, "+3.3.27 +3.5.33 -3.6.0"),
             Map.entry(Feature.V2_API_BY_DEFAULT, "+3.3.27 -3.4.0 -3.7.1"),
+            Map.entry(Feature.V2_SEMICOLON_SEPARATOR, "+3.3.27 -3.4.0 -3.5.37"),
             Map.entry(Feature.V2_CONTENT_WARNING, "-3.4.45 +3.5.0 +3.7.1"),
             Map.entry(Feature.V2_CONTENT_REFUSED, "-3.5.33 +3.6.0 -3.7.0"),
             Map.entry(Feature.LEARNERS, "-3.3.0 +3.4.0 +3.7.0"),

@@ -102,7 +102,7 @@ final class MisspelledFieldsTest {
         var type =
                 path.isEmpty() ? request.getDescriptorForType() : path.getLast().getMessageType();
         for (var field : type.getFields()) {
-            var dialect = Dialect.values()[random.nextInt(Dialect.values().length)];
+            var dialect = List.of(Dialect.values()).get(random.nextInt(Dialect.values().length));
             var name = misspell(random, field);
             var miss = member(name, value(field));
             var right = member(random.nextBoolean() ? field.getName() : field.getJsonName(), value(field));
