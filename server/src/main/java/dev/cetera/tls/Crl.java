@@ -11,12 +11,12 @@ import java.security.PublicKey;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import javax.security.auth.x500.X500Principal;
+import org.jspecify.annotations.Nullable;
 
 /// One certificate revocation list. It does not keep the JDK's parsed form, which is several times as large.
 /// Thread-safe.
@@ -24,8 +24,11 @@ final class Crl {
     private static final int MAX_REMEMBERED_KEYS = 64;
 
     private final X500Principal issuer;
-    /// The serial numbers by the issuer of their certificates. Only an indirect list has other issuers than its own.
-    private final Map<X500Principal, Set<BigInteger>> serials = new HashMap<>();
+    private final Instant issued;
+
+    /// When each certificate was revoked, by its issuer and serial number. Only an indirect list has other issuers
+    /// than its own.
+    private final Map<X500Principal, Map<BigInteger, Instant>> serials = new HashMap<>();
 
     private final LoadingCache<PublicKey, Boolean> isSigner;
 
@@ -33,12 +36,13 @@ final class Crl {
     Crl(InputStream in) throws GeneralSecurityException {
         var list = parse(in);
         issuer = list.getIssuerX500Principal();
+        issued = list.getThisUpdate().toInstant();
         var entries = list.getRevokedCertificates();
         if (entries != null) {
             for (var entry : entries) {
                 serials.computeIfAbsent(
-                                Objects.requireNonNullElse(entry.getCertificateIssuer(), issuer), _ -> new HashSet<>())
-                        .add(entry.getSerialNumber());
+                                Objects.requireNonNullElse(entry.getCertificateIssuer(), issuer), _ -> new HashMap<>())
+                        .put(entry.getSerialNumber(), entry.getRevocationDate().toInstant());
             }
         }
         var der = list.getEncoded();
@@ -64,13 +68,17 @@ final class Crl {
         return issuer;
     }
 
-    /// Returns whether it has an entry with this issuer and serial number.
-    boolean lists(X500Principal certificateIssuer, BigInteger serial) {
-        return serials.getOrDefault(certificateIssuer, Set.of()).contains(serial);
+    Instant issued() {
+        return issued;
     }
 
-    /// Returns whether it has the name and the signature of this CA.
-    boolean isFrom(X509Certificate ca) {
-        return issuer.equals(ca.getSubjectX500Principal()) && isSigner.getUnchecked(ca.getPublicKey());
+    /// Returns the date of its entry with this issuer and serial number, or null if it has none.
+    @Nullable
+    Instant revoked(X500Principal certificateIssuer, BigInteger serial) {
+        return serials.getOrDefault(certificateIssuer, Map.of()).get(serial);
+    }
+
+    boolean isSignedBy(X509Certificate ca) {
+        return isSigner.getUnchecked(ca.getPublicKey());
     }
 }

@@ -2,6 +2,7 @@ package dev.cetera.tls;
 
 import dev.cetera.golang.GoStrconv;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// paths has a revoked certificate. etcd compares only the serial numbers of what a caller sends, and operators rely
 /// on that. So a match that may mean such a certificate still refuses a new connection, but closes none.
 ///
-/// The dates of a list are ignored, and a CA needs no list. A signature only tells CAs of one name apart: the operator
+/// An expired list still applies, and a CA needs no list. A signature only shows whose list it is: the operator
 /// supplies the file. Immutable.
 record Crls(List<Crl> lists) implements Revocations {
     static final Crls NONE = new Crls(List.of());
@@ -25,7 +26,7 @@ record Crls(List<Crl> lists) implements Revocations {
 
     @Override
     public @Nullable Revocation find(RemoteChain chain) {
-        var onPaths = chain.paths().stream().map(this::onPath).toList();
+        var onPaths = chain.paths().stream().map(path -> onPath(path, chain)).toList();
         if (!onPaths.isEmpty() && !onPaths.contains(null)) {
             return onPaths.stream().min(BY_CERTAINTY).orElseThrow();
         }
@@ -37,10 +38,10 @@ record Crls(List<Crl> lists) implements Revocations {
     }
 
     /// Checks a path without its root, which often has the serial number of the first certificate that it has issued.
-    private @Nullable Revocation onPath(List<X509Certificate> path) {
+    private @Nullable Revocation onPath(List<X509Certificate> path, RemoteChain chain) {
         return path.stream()
                 .filter(certificate -> certificate.equals(path.getFirst()) || !isRoot(certificate, path))
-                .map(certificate -> byIssuer(certificate, caOf(certificate, path)))
+                .map(certificate -> byIssuer(certificate, caOf(certificate, path), chain))
                 .filter(Objects::nonNull)
                 .max(BY_CERTAINTY)
                 .orElse(null);
@@ -49,24 +50,38 @@ record Crls(List<Crl> lists) implements Revocations {
     /// Checks one certificate by its issuer and serial number.
     ///
     /// @param ca the certificate of its issuer, if that is known
-    private @Nullable Revocation byIssuer(X509Certificate certificate, @Nullable X509Certificate ca) {
+    private @Nullable Revocation byIssuer(X509Certificate certificate, @Nullable X509Certificate ca, RemoteChain chain) {
         var issuer = certificate.getIssuerX500Principal();
-        var matches = lists.stream()
-                .filter(list -> list.lists(issuer, certificate.getSerialNumber()))
-                .toList();
-        if (matches.isEmpty()) {
-            return null;
-        }
-        if (ca == null || matches.stream().anyMatch(list -> !list.issuer().equals(issuer) || list.isFrom(ca))) {
-            return new Revocation(revoked(certificate), true);
-        }
-        // Another CA has the same name, or this CA has several keys and one list for all of them.
-        return lists.stream().anyMatch(list -> list.isFrom(ca))
-                ? null
-                : new Revocation(
+        Revocation possible = null;
+        for (var list : lists) {
+            var date = list.revoked(issuer, certificate.getSerialNumber());
+            if (date == null) {
+                if (ca != null && hasSerialUnderUnknownName(list, certificate, chain) && list.isSignedBy(ca)) {
+                    return new Revocation(revoked(certificate), true); // Go's CreateCRL reorders the CA's name
+                }
+            } else if (ca == null || !list.issuer().equals(issuer) || list.isSignedBy(ca)) {
+                return new Revocation(revoked(certificate), true);
+            } else if (!hasOwnListSince(ca, date)) {
+                // Another CA has the same name, or this CA has several keys and one list for all of them.
+                possible = new Revocation(
                         revoked(certificate) + " by a CRL that another key of " + quote(issuer)
-                                + " has signed; if that means another certificate, add the CRL of this one's CA",
+                                + " has signed; if that means another certificate, add a new CRL of this one's CA",
                         false);
+            }
+        }
+        return possible;
+    }
+
+    /// The last list of a retired key proves nothing about later revocations.
+    private boolean hasOwnListSince(X509Certificate ca, Instant date) {
+        return lists.stream()
+                .anyMatch(list -> list.issuer().equals(ca.getSubjectX500Principal())
+                        && !list.issued().isBefore(date)
+                        && list.isSignedBy(ca));
+    }
+
+    private static boolean hasSerialUnderUnknownName(Crl list, X509Certificate certificate, RemoteChain chain) {
+        return list.revoked(list.issuer(), certificate.getSerialNumber()) != null && !isKnown(list.issuer(), chain);
     }
 
     /// Checks a sent certificate as etcd does, unless the issuer of a list shows that it means another one.
@@ -76,14 +91,15 @@ record Crls(List<Crl> lists) implements Revocations {
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElse(null);
-        if (byIssuer(certificate, ca) != null) {
+        if (byIssuer(certificate, ca, chain) != null) {
             return new Revocation(
                     revoked(certificate) + " (" + quote(certificate.getSubjectX500Principal())
                             + "); remove it from the certificate file",
                     false);
         }
         for (var list : chain.role() == RemoteChain.Role.CALLER ? lists : List.<Crl>of()) {
-            if (list.lists(list.issuer(), certificate.getSerialNumber()) && !isKnown(list.issuer(), chain)) {
+            if (hasSerialUnderUnknownName(list, certificate, chain)
+                    && chain.paths().stream().flatMap(List::stream).noneMatch(list::isSignedBy)) {
                 return new Revocation(
                         revoked(certificate) + " by the CRL of " + quote(list.issuer())
                                 + ", which applies to every issuer because the CA file lacks that CA; if it means"

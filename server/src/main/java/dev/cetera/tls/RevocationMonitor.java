@@ -137,6 +137,7 @@ public final class RevocationMonitor {
         private @Nullable Revocations checked;
 
         private @Nullable String reason;
+        private boolean isDoubtLogged;
         private boolean isSuperseded;
         private int revokedPolls;
         private int supersededPolls;
@@ -152,6 +153,11 @@ public final class RevocationMonitor {
             if (current != checked) {
                 var revocation = current.find(chain);
                 reason = revocation != null && revocation.isCertain() ? revocation.reason() : null;
+                if (revocation != null && reason == null && !isDoubtLogged) {
+                    LOG.warning("leaving the connection with " + connection.remoteAddress()
+                            + " open, although a new one would be rejected (" + revocation.reason() + ")");
+                    isDoubtLogged = true;
+                }
                 isSuperseded = own != null && current.isSuperseded(own);
                 checked = current;
             }

@@ -95,14 +95,31 @@ class CrlsTest {
         var cas = List.of(root, former);
 
         assertThat(effects(List.of(alice, sub), cas, former.crl(alice))).isEqualTo(REFUSED);
-        assertThat(messages.get(Effect.SERVER_REFUSED)).contains("another key", "add the CRL");
+        assertThat(messages.get(Effect.SERVER_REFUSED)).contains("another key", "add a new CRL");
         assertThat(effects(List.of(alice, sub), cas, former.crl(alice), sub.crl()))
                 .isEmpty();
     }
 
     @Test
+    void theLastListOfARetiredKeyCancelsNoLaterRevocation() throws IOException {
+        var newKey = root.ca("sub", 2000);
+        var last = sub.crl(List.of(), -9, 5, false);
+
+        assertThat(effects(List.of(alice, sub), List.of(root, newKey), newKey.crl(alice), last))
+                .isEqualTo(REFUSED);
+    }
+
+    @Test
+    void aListWithTheCasSignatureIsItsOwnUnderAnyName() throws IOException {
+        var list = sub.renamed("sub as Go spells it").crl(bob);
+
+        assertThat(effects(List.of(bob, sub), List.of(root), list)).isEqualTo(REVOKED);
+        assertThat(effects(List.of(alice, sub), List.of(root), list)).isEmpty();
+    }
+
+    @Test
     void anIndirectListRevokesTheCertificatesOfTheIssuersThatItNames() throws IOException {
-        var list = root.crl(List.of(bob), 5, true);
+        var list = root.crl(List.of(bob), -5, 5, true);
 
         assertThat(effects(List.of(bob, sub), List.of(root), list)).isEqualTo(REVOKED);
         assertThat(effects(List.of(alice, sub), List.of(root), list)).isEmpty();
@@ -243,7 +260,7 @@ class CrlsTest {
         }
 
         Pem crl(TestNode ca, int lastDay) {
-            return ca.crl(children(ca).stream().filter(revoked::contains).toList(), lastDay, false);
+            return ca.crl(children(ca).stream().filter(revoked::contains).toList(), -5, lastDay, false);
         }
 
         /// Returns the CAs that the CA file lacks, and sometimes further ones.

@@ -117,14 +117,20 @@ public record TestNode(
 
     /// Returns a current list of this CA with the serial numbers of these certificates, whoever has issued them.
     public Pem crl(TestNode... revoked) {
-        return crl(List.of(revoked), 5, false);
+        return crl(List.of(revoked), -5, 5, false);
     }
 
+    /// Returns the same CA under another name.
+    TestNode renamed(String name) {
+        return create(null, name, 1, true, keys);
+    }
+
+    /// @param firstDay from today; the revocations are a day older
     /// @param lastDay from today; may be over
     /// @param isIndirect whether each entry names the issuer of its certificate
-    Pem crl(Collection<TestNode> revoked, int lastDay, boolean isIndirect) {
+    Pem crl(Collection<TestNode> revoked, int firstDay, int lastDay, boolean isIndirect) {
         try {
-            var builder = new JcaX509v2CRLBuilder(x509.getSubjectX500Principal(), day(-5))
+            var builder = new JcaX509v2CRLBuilder(x509.getSubjectX500Principal(), day(firstDay))
                     .setNextUpdate(day(lastDay))
                     .addExtension(
                             Extension.authorityKeyIdentifier,
@@ -135,7 +141,7 @@ public record TestNode(
                         X500Name.getInstance(node.x509.getIssuerX500Principal().getEncoded())));
                 builder.addCRLEntry(
                         node.x509.getSerialNumber(),
-                        day(-5),
+                        day(firstDay - 1),
                         isIndirect
                                 ? new Extensions(Extension.create(Extension.certificateIssuer, true, issuer))
                                 : null);
