@@ -219,6 +219,9 @@ public enum Feature {
     /// A listener with a trusted CA requires client certificates even without `--client-cert-auth`.
     TRUSTED_CA_REQUIRES_CERTS(since("3.4.0")),
 
+    /// etcd reads a CRL in PEM. Later releases reject every certificate unless it is in DER.
+    READS_CRL_IN_PEM(before("3.6.0")),
+
     /// By default, a member becomes a v2 proxy if the cluster at its discovery URL is already full.
     V2_PROXY_FALLBACK(before("3.6.0")),
 

@@ -82,6 +82,7 @@ class FeatureTest {
             Map.entry(Feature.TOLERATES_MISSING_USER_OPTIONS, "+3.4.45 -3.5.0 -3.5.7 +3.5.8"),
             Map.entry(Feature.RELOADS_PERMISSIONS, "+3.4.19 -3.4.20 -3.4.21 +3.4.22 +3.5.4 -3.5.5 +3.5.6"),
             Map.entry(Feature.ATOMIC_CONSISTENT_INDEX, "+3.4.45 -3.5.0 -3.5.2 +3.5.3"),
+            Map.entry(Feature.READS_CRL_IN_PEM, "+3.3.27 +3.5.37 -3.6.0 -3.7.5"),
             Map.entry(Feature.TRUSTED_CA_REQUIRES_CERTS, "-3.3.27 +3.4.45 +3.7.1"),
             Map.entry(Feature.CTL_LEARNER_COLUMNS, "-3.3.9 +3.4.0 +3.7.1"),
             Map.entry(Feature.CTL_REVISED_USAGE_ERRORS, "-3.3.9 +3.4.0 +3.7.1"),

@@ -1,11 +1,19 @@
 package dev.cetera.ctl.command.service;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.systemd.DeclaredLaunch;
 import dev.cetera.ctl.systemd.DropIn;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.version.Feature;
+import dev.cetera.x509.Pem;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -126,12 +134,39 @@ final class RestrictionCheck {
                 }
             }
         }
+        for (var flag : List.of("client-crl-file", "peer-crl-file")) {
+            for (var spelling : spellings(flag)) {
+                whyReadInPart(spelling).ifPresent(objections::add);
+            }
+        }
         if (!Feature.TRUSTED_CA_REQUIRES_CERTS.in(etcd.release())) {
             whyBypassed("", "client-crl-file").ifPresent(objections::add);
             whyBypassed("peer-", "peer-crl-file").ifPresent(objections::add);
             whyBypassed("peer-", "peer-cert-allowed-cn").ifPresent(objections::add);
         }
         return objections;
+    }
+
+    /// etcd reads one list of a CRL file. A file that Cetera cannot read either changes nothing.
+    private Optional<String> whyReadInPart(Spelling crlFile) {
+        try {
+            var bytes = Files.readAllBytes(settings.resolver().apply(Path.of(crlFile.value())));
+            long blocks = Pem.blocks(bytes).size();
+            var in = new ByteArrayInputStream(bytes);
+            if (blocks == 0) {
+                var _ = CertificateFactory.getInstance("X.509").generateCRL(in);
+            }
+            if (blocks == 0 ? !new String(in.readAllBytes(), ISO_8859_1).isBlank() : blocks > 1) {
+                return Optional.of("It reads at most the first list of " + crlFile.name()
+                        + ": give it a file with one list, which lifts the revocations of the others.");
+            }
+            return blocks == 0 || Feature.READS_CRL_IN_PEM.in(etcd.release())
+                    ? Optional.empty()
+                    : Optional.of("It rejects every certificate unless " + crlFile.name()
+                            + " is in DER: convert it with 'openssl crl -outform DER'.");
+        } catch (IOException | GeneralSecurityException _) {
+            return Optional.empty();
+        }
     }
 
     /// Cetera requires a certificate wherever a list applies. etcd 3.3 and earlier do so only on request.

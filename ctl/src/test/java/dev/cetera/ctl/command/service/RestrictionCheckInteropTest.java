@@ -3,12 +3,20 @@ package dev.cetera.ctl.command.service;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.primitives.Bytes;
+import dev.cetera.x509.Pem;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPairGenerator;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Date;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.cert.X509v2CRLBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,6 +41,18 @@ class RestrictionCheckInteropTest {
         return program;
     }
 
+    private static void writeCrls(Path dir) throws Exception {
+        var key = KeyPairGenerator.getInstance("EC").generateKeyPair().getPrivate();
+        var der = new X509v2CRLBuilder(new X500Name("CN=ca"), Date.from(Instant.EPOCH))
+                .build(new JcaContentSignerBuilder("SHA256withECDSA").build(key))
+                .getEncoded();
+        var pem = new Pem("X509 CRL", der).text();
+        Files.write(dir.resolve("one.der"), der);
+        Files.write(dir.resolve("two.der"), Bytes.concat(der, der));
+        Files.writeString(dir.resolve("one.pem"), pem);
+        Files.writeString(dir.resolve("two.pem"), pem + pem);
+    }
+
     /// @param settings a configuration file in braces, or else flags and variables
     /// @param refused the minor releases that are refused, of 3.2 to 3.7
     /// @param message a part of the objection to the last of these
@@ -51,6 +71,10 @@ class RestrictionCheckInteropTest {
             {client-crl-file: a}                               | 234567 | set --client-crl-file
             --cert-file a ETCD_CLIENT_CRL_FILE=a               | 23     | set --client-cert-auth
             --peer-cert-file a --peer-crl-file a --peer-client-cert-auth --name a | 2 | does not start
+            ETCD_CLIENT_CRL_FILE=one.der                       | 2      | ignores ETCD_CLIENT_CRL_FILE
+            ETCD_CLIENT_CRL_FILE=one.pem                       | 267    | is in DER
+            ETCD_PEER_CRL_FILE=two.pem                         | 234567 | at most the first list
+            ETCD_PEER_CRL_FILE=two.der                         | 234567 | at most the first list
             --cert-file a ETCD_CA_FILE=a                       | 4567   | set --trusted-ca-file
             {peer-transport-security: {cert-file: a, ca-file: a}} | 4567 | set peer-transport-security.trusted-ca-file
             ETCD_HOST_WHITELIST=a                              | 23     | ignores ETCD_HOST_WHITELIST
@@ -63,6 +87,7 @@ class RestrictionCheckInteropTest {
             """)
     void aSettingIsRefusedWhereEtcdWouldNotEnforceIt(String settings, String refused, String message, @TempDir Path dir)
             throws Exception {
+        writeCrls(dir);
         var arguments = new ArrayList<String>();
         var variables = new HashMap<String, String>();
         if (settings.startsWith("{")) {
