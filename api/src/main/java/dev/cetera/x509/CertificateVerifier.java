@@ -106,9 +106,8 @@ public final class CertificateVerifier {
         new ChainSearch(peerCertificates, SERVER_AUTH, byCommonName).run();
     }
 
-    /// Returns each valid path of a client's certificates, leaf first; none if they are not trusted. A path does not
-    /// end
-    /// at the first trusted CA, but continues through the trusted CAs that have issued it.
+    /// Returns each valid path of a client's certificates, leaf first; none if they are not trusted. A path does
+    /// not end at the first trusted CA, but continues through the trusted CAs that have issued it.
     public List<List<X509Certificate>> clientPaths(List<X509Certificate> peerCertificates) {
         return new ChainSearch(peerCertificates, CLIENT_AUTH, false).findAll();
     }
@@ -118,8 +117,8 @@ public final class CertificateVerifier {
         return new ChainSearch(peerCertificates, SERVER_AUTH, false).findAll();
     }
 
-    /// Returns the paths that continue `path` through trusted CAs, as far as those lead. The limit on signature checks
-    /// does not apply: a peer could exhaust it, and so hide a CA.
+    /// Returns the paths that continue `path` through trusted CAs, as far as those lead. The limit on signature
+    /// checks does not apply: a peer could exhaust it, and so hide a CA.
     private Stream<List<X509Certificate>> continuations(List<X509Certificate> path) {
         var last = path.get(path.size() - 1);
         var issuer = last.getIssuerX500Principal();

@@ -70,8 +70,8 @@ public record Pem(String type, byte[] der) {
         return parse(file, SPACE).blocks(); // the colon of a header is invalid in Base64
     }
 
-    /// Returns the numbers of the lines that begin a skipped block, except those that `#` comments out. A block that
-    /// has lost its begin line is reported by its end line.
+    /// Returns the numbers of the lines that begin a skipped block, except those that `#` comments out. A block
+    /// that has lost its begin line is reported by its end line.
     public static List<Integer> skippedLines(byte[] file) {
         var otherText = parse(file, HEADER_OR_SPACE).otherText();
         var lines = otherText.lines().toList();

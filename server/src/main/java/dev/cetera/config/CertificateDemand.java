@@ -37,7 +37,8 @@ public final class CertificateDemand {
                 || (has(side.trustedCaFile) && (caSuffices || hasNames() || has(side.crlFile)));
     }
 
-    /// Returns whether only a trusted CA makes the listeners require certificates, which it does not at release 3.3.
+    /// Returns whether only a trusted CA makes the listeners require certificates, which it does not at release
+    /// 3.3.
     public boolean hasCaOnly() {
         return hasTlsListener() && requiresCertificates(true) && !requiresCertificates(false);
     }

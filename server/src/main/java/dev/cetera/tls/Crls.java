@@ -37,7 +37,8 @@ record Crls(List<Crl> lists) implements Revocations {
                 .orElse(null);
     }
 
-    /// Checks a path without its root, which often has the serial number of the first certificate that it has issued.
+    /// Checks a path without its root, which often has the serial number of the first certificate that it has
+    /// issued.
     private @Nullable Revocation onPath(List<X509Certificate> path, RemoteChain chain) {
         return path.stream()
                 .filter(certificate -> certificate.equals(path.getFirst()) || !isRoot(certificate, path))
@@ -50,7 +51,8 @@ record Crls(List<Crl> lists) implements Revocations {
     /// Checks one certificate by its issuer and serial number.
     ///
     /// @param ca the certificate of its issuer, if that is known
-    private @Nullable Revocation byIssuer(X509Certificate certificate, @Nullable X509Certificate ca, RemoteChain chain) {
+    private @Nullable Revocation byIssuer(
+            X509Certificate certificate, @Nullable X509Certificate ca, RemoteChain chain) {
         var issuer = certificate.getIssuerX500Principal();
         Revocation possible = null;
         for (var list : lists) {
