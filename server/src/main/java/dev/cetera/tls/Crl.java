@@ -3,22 +3,29 @@ package dev.cetera.tls;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
-import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigInteger;
-import java.security.GeneralSecurityException;
 import java.security.PublicKey;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.ASN1InputStream;
+import org.bouncycastle.asn1.x509.CertificateList;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.cert.CertException;
+import org.bouncycastle.cert.X509CRLHolder;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.RuntimeOperatorException;
+import org.bouncycastle.operator.jcajce.JcaContentVerifierProviderBuilder;
 import org.jspecify.annotations.Nullable;
 
-/// One certificate revocation list. It does not keep the JDK's parsed form, which is several times as large.
+/// One certificate revocation list. It does not keep the parsed form, which is several times as large.
+///
+/// The JDK's parser refuses lists that etcd enforces, such as one with a space in the URI of its distribution point.
 /// Thread-safe.
 final class Crl {
     private static final int MAX_REMEMBERED_KEYS = 64;
@@ -32,18 +39,22 @@ final class Crl {
 
     private final LoadingCache<PublicKey, Boolean> isSigner;
 
-    /// Reads the next list of a stream in DER.
-    Crl(InputStream in) throws GeneralSecurityException {
-        var list = parse(in);
-        issuer = list.getIssuerX500Principal();
-        issued = list.getThisUpdate().toInstant();
-        var entries = list.getRevokedCertificates();
-        if (entries != null) {
-            for (var entry : entries) {
-                serials.computeIfAbsent(
-                                Objects.requireNonNullElse(entry.getCertificateIssuer(), issuer), _ -> new HashMap<>())
-                        .put(entry.getSerialNumber(), entry.getRevocationDate().toInstant());
+    /// Reads the next list of a stream in DER. Some malformed ones cause a [RuntimeException].
+    Crl(InputStream in) throws IOException {
+        var list = CertificateList.getInstance(new ASN1InputStream(in).readObject());
+        issuer = new X500Principal(list.getIssuer().getEncoded());
+        issued = list.getThisUpdate().getDate().toInstant();
+        var entryIssuer = issuer;
+        for (var entry : list.getRevokedCertificates()) {
+            var names = GeneralNames.fromExtensions(entry.getExtensions(), Extension.certificateIssuer);
+            if (names != null) { // it applies to the following entries too
+                entryIssuer = new X500Principal(
+                        names.getNames()[0].getName().toASN1Primitive().getEncoded());
             }
+            serials.computeIfAbsent(entryIssuer, _ -> new HashMap<>())
+                    .put(
+                            entry.getUserCertificate().getValue(),
+                            entry.getRevocationDate().getDate().toInstant());
         }
         var der = list.getEncoded();
         isSigner = CacheBuilder.newBuilder()
@@ -51,15 +62,10 @@ final class Crl {
                 .build(CacheLoader.from((PublicKey key) -> verifies(der, key)));
     }
 
-    private static X509CRL parse(InputStream in) throws GeneralSecurityException {
-        return (X509CRL) CertificateFactory.getInstance("X.509").generateCRL(in);
-    }
-
     private static boolean verifies(byte[] der, PublicKey key) {
         try {
-            parse(new ByteArrayInputStream(der)).verify(key);
-            return true;
-        } catch (GeneralSecurityException _) {
+            return new X509CRLHolder(der).isSignatureValid(new JcaContentVerifierProviderBuilder().build(key));
+        } catch (IOException | CertException | OperatorCreationException | RuntimeOperatorException _) {
             return false;
         }
     }

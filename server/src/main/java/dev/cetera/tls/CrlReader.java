@@ -4,8 +4,8 @@ import com.google.common.primitives.Bytes;
 import dev.cetera.text.TextFiles;
 import dev.cetera.x509.Pem;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -48,7 +48,7 @@ final class CrlReader {
             throw new DamagedException(
                     file,
                     "the PEM block in line " + skipped.getFirst() + " is damaged or follows other text in that line;"
-                            + " correct it, or put '#' before it");
+                            + " replace it with a complete list");
         }
         var lists = new ArrayList<Crl>();
         int number = 0;
@@ -68,13 +68,12 @@ final class CrlReader {
         int offset = 0;
         do {
             var place = "at byte " + offset + where + ": ";
-            // The JDK would search other data for a PEM block, and skip the rest.
             if (offset == der.length || der[offset] != SEQUENCE) {
                 throw new DamagedException(file, place + "no list in DER; convert each list to PEM");
             }
             try {
                 lists.add(new Crl(in));
-            } catch (GeneralSecurityException e) {
+            } catch (IOException | RuntimeException e) {
                 throw new DamagedException(file, place + e.getMessage());
             }
             offset = der.length - in.available();

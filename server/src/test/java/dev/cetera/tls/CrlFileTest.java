@@ -11,11 +11,25 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.security.KeyPairGenerator;
+import java.time.Instant;
 import java.util.Arrays;
+import java.util.Date;
 import java.util.List;
 import java.util.Map;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.DistributionPointName;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.IssuingDistributionPoint;
+import org.bouncycastle.cert.X509v2CRLBuilder;
+import org.bouncycastle.jce.provider.BouncyCastleProvider;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// A CRL file is used whole or not at all.
 class CrlFileTest {
@@ -61,6 +75,33 @@ class CrlFileTest {
         for (var form : forms) {
             assertThat(issuers(CrlFile.open(write(form)))).containsExactly("CN=one", "CN=two");
         }
+    }
+
+    /// Each list also has a URI that the JDK's parser refuses.
+    @ParameterizedTest
+    @CsvSource({
+        "RSA, SHA256withRSA",
+        "RSA, SHA1withRSA",
+        "RSA, SHA256withRSAandMGF1",
+        "EC, SHA384withECDSA",
+        "Ed25519, Ed25519"
+    })
+    void aListOfAnyUsualSignatureIsAttributedToItsCa(String keyType, String signature) throws Exception {
+        var keys = KeyPairGenerator.getInstance(keyType).generateKeyPair();
+        var ca = new TestCa(directory, "root").sign("ca", TestCa.CertificateSpec.of("ca"), keys);
+        var uri = new GeneralName(GeneralName.uniformResourceIdentifier, "ldap:///CN=My CA,CN=Public Key Services");
+        var point = new IssuingDistributionPoint(new DistributionPointName(new GeneralNames(uri)), false, false);
+        var der = new X509v2CRLBuilder(new X500Name("CN=ca"), Date.from(Instant.EPOCH))
+                .addExtension(Extension.issuingDistributionPoint, true, point)
+                .build(new JcaContentSignerBuilder(signature)
+                        .setProvider(new BouncyCastleProvider())
+                        .build(keys.getPrivate()))
+                .getEncoded();
+
+        var list = CrlFile.open(write(der)).lists().lists().getFirst();
+
+        assertThat(list.isSignedBy(ca.x509())).isTrue();
+        assertThat(list.isSignedBy(ONE.x509())).isFalse();
     }
 
     @Test
