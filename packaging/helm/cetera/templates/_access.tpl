@@ -47,7 +47,7 @@ Refuses an open port that the values have not asked for, and likewise one CA for
 {{- define "cetera.sharedCaRefusal" -}}
 tls.client and tls.peer both have {{ include "cetera.sharedCa" . }}, so every client with a certificate could act as a member, and read and write all keys.
 
-Give tls.peer a secret or an issuer with a CA of its own. With tls.peer.certManager=true and no issuerRef, the chart creates one.
+Give tls.peer a secret or an issuer with a CA of its own. With tls.peer.certManager=true, and neither secretName nor issuerRef, the chart creates one.
 To keep one CA, set allowOpenAccess=true, which turns no TLS off.
 A release that exists already needs that value too if 'helm template' renders it, as Argo CD does.
 {{- end -}}

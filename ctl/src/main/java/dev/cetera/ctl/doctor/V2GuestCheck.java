@@ -32,10 +32,11 @@ final class V2GuestCheck {
         var role = client.http().get(endpoint, "/v2/auth/roles/guest");
         if (role.status() == 200) {
             var access = Stream.of("read", "write")
-                    .filter(kind -> coversAllKeys(role.json(), kind))
+                    .filter(kind -> hasPattern(role.json(), kind, "/*") || hasPattern(role.json(), kind, "*"))
                     .toList();
             if (!access.isEmpty()) {
-                report(String.join(" and ", access) + " all v2 keys", findings);
+                var pattern = access.stream().allMatch(kind -> hasPattern(role.json(), kind, "/*")) ? "/*" : "*";
+                report(String.join(" and ", access) + " all v2 keys", pattern, findings);
             }
             return;
         }
@@ -52,24 +53,24 @@ final class V2GuestCheck {
         }
         int status = client.http().get(endpoint, PROBE_PATH).status();
         if (status == 200 || status == 404) {
-            report("read all v2 keys, and write them unless that was revoked", findings);
+            report("read all v2 keys, and write them unless that was revoked", "/*", findings);
         }
     }
 
-    private static boolean coversAllKeys(JsonObject role, String kind) {
+    private static boolean hasPattern(JsonObject role, String kind, String pattern) {
         return role.get("permissions") instanceof JsonObject permissions
                 && permissions.get("kv") instanceof JsonObject kv
                 && kv.get(kind) instanceof JsonArray patterns
-                && Stream.of("/*", "*").map(JsonPrimitive::new).anyMatch(patterns::contains);
+                && patterns.contains(new JsonPrimitive(pattern));
     }
 
-    private static void report(String access, Findings findings) {
+    private static void report(String access, String pattern, Findings findings) {
         findings.add(
                 Severity.WARNING,
                 Check.V2_OPEN_TO_GUESTS,
                 Findings.CLUSTER,
                 "v2 auth is enabled, but the role guest lets clients without a login " + access,
                 "# First give each v2 client a user.\n" + FLAGS_HINT + AS_ROOT
-                        + "role revoke guest --path '/*' --readwrite");
+                        + "role revoke guest --path '" + pattern + "' --readwrite");
     }
 }

@@ -44,7 +44,8 @@ final class EarlierGrantCheck {
             throw new CommandException(
                     ExitCode.ERROR,
                     "the permission was added, but an earlier grant of the same range still allows " + excess
-                            + ". Revoke both with this command, and then repeat the grant: " + revocation(session));
+                            + ". To allow both, grant readwrite. Otherwise revoke both with this command, and then repeat"
+                            + " the grant: " + revocation(session));
         }
     }
 
