@@ -3,7 +3,6 @@ package dev.cetera.ctl.command.service;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.cetera.ctl.session.CommandException;
-import dev.cetera.ctl.systemd.DropIn;
 import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
 import java.io.File;
@@ -62,7 +61,7 @@ record EtcdProgram(Path path, Version release) {
     private boolean answer(String output, String yes, String no) throws IOException {
         if (!output.contains(yes) && !output.contains(no)) {
             throw new IOException("cannot tell which settings " + path + " knows. To go back without that check,"
-                    + " remove " + DropIn.NAME + " by hand and restart the unit. It printed: "
+                    + " see 'Move back by hand' in docs/moving.md. It printed: "
                     + output.lines().reduce("", (_, last) -> last));
         }
         return !output.contains(no);
