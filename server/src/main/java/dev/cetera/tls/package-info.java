@@ -7,8 +7,8 @@
 /// [PeerAddressVerifier] checks a certificate against the remote address, [SelfSigned] generates a certificate when
 /// none is configured, and [GoCiphers] and [HandshakeErrors] supply Go's cipher suite names and error texts.
 ///
-/// TLS itself is the JDK's. Bouncy Castle only builds certificates and reads CRLs. It is never registered as a provider,
-/// and a member that does neither does not load it.
+/// TLS itself is the JDK's. Bouncy Castle only builds certificates and reads CRLs. It is never registered as a
+/// provider, and a member that does neither does not load it.
 @NullMarked
 package dev.cetera.tls;
 

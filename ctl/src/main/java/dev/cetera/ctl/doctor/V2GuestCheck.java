@@ -70,7 +70,7 @@ final class V2GuestCheck {
                 Check.V2_OPEN_TO_GUESTS,
                 Findings.CLUSTER,
                 "v2 auth is enabled, but the role guest lets clients without a login " + access,
-                "# First give each v2 client a user.\n" + FLAGS_HINT + AS_ROOT
-                        + "role revoke guest --path '" + pattern + "' --readwrite");
+                "# First give each v2 client a user.\n" + FLAGS_HINT + AS_ROOT + "role revoke guest --path '" + pattern
+                        + "' --readwrite");
     }
 }
