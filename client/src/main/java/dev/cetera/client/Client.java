@@ -193,7 +193,7 @@ public final class Client implements AutoCloseable {
     /// Runs `task` after a delay on a client thread, where it may block. Closing the client runs it immediately.
     /// Intended for background work, such as that of the recipes.
     public void later(Runnable task, Duration delay) {
-        transport.runAfterDelay(task, delay.toNanos());
+        transport.runAfterDelay(task, TimeUnit.NANOSECONDS.convert(delay));
     }
 
     /// Ends all calls, watches and keep-alives with a [ClosedException]. Leases are not revoked; they remain until they

@@ -104,7 +104,7 @@ class SessionTest {
     }
 
     @Test
-    void interruptedCloseRevokesLeaseInBackground() throws Exception {
+    void interruptedCloseReturnsAndRevokesLeaseInBackground() throws Exception {
         var member = scope.closing(new FakeMember(1));
         member.keepAliveTtl.set(60);
         var revokeGate = new CompletableFuture<Boolean>();
@@ -122,7 +122,7 @@ class SessionTest {
         Thread.currentThread().interrupt();
         var failure = catchThrowable(session::close);
         assertThat(Thread.interrupted()).isTrue();
-        assertThat(failure).isInstanceOf(CanceledException.class);
+        assertThat(failure).isNull();
         revokeGate.complete(true);
         assertThat(revoked).succeedsWithin(TIMEOUT);
     }

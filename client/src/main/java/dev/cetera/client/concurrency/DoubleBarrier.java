@@ -35,14 +35,14 @@ public final class DoubleBarrier {
     /// Blocks until all participants have entered. If the call fails, for example on an interrupt or the loss of the
     /// session, the caller has not entered and may retry.
     public void enter() {
-        WaiterKey.await(
-                session.waiterLeases().pendingRevocations()); // a key that is still being removed must not count
+        // A key that is still being removed must not count.
+        var unusedWait = Waits.await(session.pool().pendingRevocations(), Waits.FOREVER);
         var deadline = SessionDeadline.of(session);
         var ownKey = WaiterKey.createUnqueued(deadline, waitersPrefix);
         try {
             readyRevision = awaitAll(deadline, ownKey.createRevision());
         } catch (RuntimeException e) {
-            ownKey.leaveAsync();
+            var unused = ownKey.leaveAsync();
             throw e;
         }
         waiter = ownKey;
@@ -90,7 +90,7 @@ public final class DoubleBarrier {
         try {
             awaitDepartures(ownKey);
         } finally {
-            ownKey.leaveAsync();
+            var unused = ownKey.leaveAsync();
         }
     }
 

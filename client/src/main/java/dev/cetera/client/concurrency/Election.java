@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.client.Client;
 import dev.cetera.client.ClientException;
 import dev.cetera.client.Compare;
+import dev.cetera.client.EtcdException;
 import dev.cetera.client.GetOption;
 import dev.cetera.client.GetOption.SortTarget;
 import dev.cetera.client.Key;
@@ -16,6 +17,7 @@ import dev.cetera.client.Txn;
 import dev.cetera.client.Value;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -29,12 +31,12 @@ public final class Election {
         this.prefix = Key.of(name).plus("/");
     }
 
-    /// Blocks until the caller is elected. Leadership lasts as long as the session.
+    /// Blocks until the caller is elected. Leadership lasts as long as the session and its key.
     ///
     /// @param proclamation the leader's value, which other clients can read
     public Leadership campaign(Session session, Value proclamation) {
         var deadline = SessionDeadline.of(session);
-        var waiter = WaiterKey.create(deadline, prefix, proclamation);
+        var waiter = WaiterKey.create(deadline, WaiterQueue.exclusive(prefix), proclamation);
         waiter.acquire(deadline);
         return new Leadership(waiter);
     }
@@ -101,6 +103,7 @@ public final class Election {
         Leadership(WaiterKey waiter) {
             this.waiter = waiter;
             this.modRevision = waiter.createRevision();
+            waiter.session().watches().watchNow(waiter);
         }
 
         /// Returns the leader's key.
@@ -124,9 +127,14 @@ public final class Election {
             return waiter.guardedTxn();
         }
 
-        /// Returns whether the leader has not resigned and its session is still valid, according to the local clock.
+        /// Returns whether the leadership is neither given up nor lost, according to the local clock.
         public boolean isAlive() {
             return waiter.isAlive();
+        }
+
+        /// Returns a future that completes with the cause if the leadership is lost, as [Mutex.Held#lost].
+        public CompletableFuture<EtcdException> lost() {
+            return waiter.lost();
         }
 
         /// Updates the leader's value that other clients read.
@@ -136,14 +144,19 @@ public final class Election {
             var session = waiter.session();
             var key = waiter.key();
             var put = Op.put(key, proclamation, PutOption.DEFAULTS.withLease(waiter.leaseId()));
+            var getOldest = Op.get(waiter.queueRead().keys(), GetOption.firstBy(SortTarget.CREATE_REVISION));
             while (true) {
                 // An abandoned attempt may be applied at any later time. The comparison keeps it from overwriting a
                 // newer value.
                 var txn = Txn.when(isLeader(), Compare.modRevision(key).equalTo(modRevision))
-                        .then(put, waiter.getOldest())
-                        .otherwise(waiter.getOldest());
-                var response = SessionDeadline.of(session)
-                        .retry(timeout -> session.client().kv().within(timeout).commit(txn));
+                        .then(put, getOldest)
+                        .otherwise(getOldest);
+                var response = SessionDeadline.of(session).retry(timeout -> {
+                    if (!waiter.isAlive()) { // nothing else ends the retries of a latch's former leader
+                        throw new ClientException(ClientException.Reason.ELECTION_NOT_LEADER);
+                    }
+                    return session.client().kv().within(timeout).commit(txn);
+                });
                 var current = response.get(response.succeeded() ? 1 : 0)
                         .first()
                         .filter(waiter::isSameKey)
@@ -158,6 +171,18 @@ public final class Election {
         /// Gives up leadership, so that the next candidate is elected.
         public void resign() {
             waiter.leave();
+        }
+
+        void resignAsync() {
+            var unused = waiter.leaveAsync();
+        }
+
+        Session.State state() {
+            return waiter.state();
+        }
+
+        CompletableFuture<Boolean> stillHolds() {
+            return waiter.stillHolds();
         }
 
         @Override

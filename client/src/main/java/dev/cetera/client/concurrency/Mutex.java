@@ -2,14 +2,17 @@ package dev.cetera.client.concurrency;
 
 import dev.cetera.client.Compare;
 import dev.cetera.client.DeadlineException;
+import dev.cetera.client.EtcdException;
 import dev.cetera.client.Key;
 import dev.cetera.client.Txn;
 import dev.cetera.client.Value;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /// A distributed lock that is granted in request order. It is not tied to a thread: [#lock] returns a handle, and any
-/// holder of the handle may release it. Two acquisitions through the same session also exclude each other.
+/// holder of the handle may release it. Two acquisitions through the same session also exclude each other, so a
+/// thread that locks twice waits for itself. A holder of `orders/42` also blocks the lock `orders`, as in Go.
 ///
 /// A process that pauses for longer than its lease's TTL briefly believes that it holds a lock that another process has
 /// acquired. Only the protected resource can detect this. Pass it the [Held#fencingToken] and have it reject tokens
@@ -23,7 +26,7 @@ import java.util.Optional;
 /// ```
 public final class Mutex {
     private final Session session;
-    private final Key prefix;
+    private final WaiterQueue queue;
 
     /// Creates a handle to the lock under the prefix `name/`, without acquiring it.
     public Mutex(Session session, String name) {
@@ -33,7 +36,7 @@ public final class Mutex {
     /// Creates a handle to the lock under the prefix `name/`, without acquiring it.
     public Mutex(Session session, Key name) {
         this.session = session;
-        this.prefix = name.plus("/");
+        this.queue = WaiterQueue.exclusive(name.plus("/"));
     }
 
     /// Blocks until the lock is acquired. An interrupt ends the wait and removes the caller from the queue.
@@ -44,9 +47,10 @@ public final class Mutex {
     }
 
     /// Waits up to the timeout for the lock, including time spent on unresponsive members. Returns empty on timeout.
+    /// A timeout of zero or less makes one attempt, as [#tryLock()].
     public Optional<Held> tryLock(Duration timeout) {
         try {
-            return Optional.of(lock(SessionDeadline.of(session, timeout)));
+            return Waits.nanos(timeout) <= 0 ? tryLock() : Optional.of(lock(SessionDeadline.of(session, timeout)));
         } catch (DeadlineException e) {
             return Optional.empty();
         }
@@ -55,21 +59,12 @@ public final class Mutex {
     /// Acquires the lock if it is free; otherwise returns empty.
     public Optional<Held> tryLock() {
         var deadline = SessionDeadline.of(session);
-        var waiter = WaiterKey.create(deadline, prefix, Value.EMPTY);
-        try {
-            if (waiter.tryAcquire(deadline)) {
-                return Optional.of(new Held(waiter));
-            }
-        } catch (RuntimeException e) {
-            waiter.leaveAsync();
-            throw e;
-        }
-        waiter.leave();
-        return Optional.empty();
+        var waiter = WaiterKey.create(deadline, queue, Value.EMPTY);
+        return waiter.tryAcquire(deadline) ? Optional.of(new Held(waiter)) : Optional.empty();
     }
 
     private Held lock(SessionDeadline deadline) {
-        var waiter = WaiterKey.create(deadline, prefix, Value.EMPTY);
+        var waiter = WaiterKey.create(deadline, queue, Value.EMPTY);
         waiter.acquire(deadline);
         return new Held(waiter);
     }
@@ -77,9 +72,21 @@ public final class Mutex {
     /// A handle to a lock that was acquired, and may since have been released or lost.
     public static final class Held implements AutoCloseable {
         private final WaiterKey waiter;
+        private final Runnable afterRelease;
 
         Held(WaiterKey waiter) {
+            this(waiter, () -> {});
+        }
+
+        /// @param afterRelease runs after each call of [#unlock], also if that fails
+        Held(WaiterKey waiter, Runnable afterRelease) {
             this.waiter = waiter;
+            this.afterRelease = afterRelease;
+            waiter.session().watches().watchSoon(waiter);
+        }
+
+        Session.State state() {
+            return waiter.state();
         }
 
         /// Returns a fencing token that is higher than that of every earlier holder.
@@ -104,20 +111,32 @@ public final class Mutex {
             return waiter.exists();
         }
 
-        /// Starts a transaction that requires [#isHeld] and, except for a read lock, that no key is ahead in
+        /// Starts a transaction that requires [#isHeld] and, except for a read lock or a permit, that no key is ahead in
         /// the queue. It thus fails if a restore has brought an earlier holder back. Needs etcd 3.3.
         public Txn guardedTxn() {
             return waiter.guardedTxn();
         }
 
-        /// Returns whether the lock is unreleased and its session still valid, according to the local clock.
+        /// Returns whether the lock is neither released nor lost, according to the local clock.
         public boolean isAlive() {
             return waiter.isAlive();
         }
 
-        /// Releases the lock and blocks until the cluster has acknowledged the release.
+        /// Returns a future that completes with the cause if the lock is lost before it is released: its session has
+        /// ended, or its key was deleted. After a deletion the next holder may act before this future completes. Call
+        /// [#unlock] in any case.
+        public CompletableFuture<EtcdException> lost() {
+            return waiter.lost();
+        }
+
+        /// Releases the lock, and blocks until the cluster has acknowledged that or the lock's lease is about to end.
+        /// An interrupted thread waits at most one second, and keeps its flag.
         public void unlock() {
-            waiter.leave();
+            try {
+                waiter.leave();
+            } finally {
+                afterRelease.run();
+            }
         }
 
         @Override

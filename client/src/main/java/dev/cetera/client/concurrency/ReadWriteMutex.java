@@ -19,8 +19,8 @@ public final class ReadWriteMutex {
     /// Acquires the read lock, blocking until no writer is ahead in the queue.
     public Mutex.Held readLock() {
         var deadline = SessionDeadline.of(session);
-        var waiter =
-                WaiterKey.create(deadline, prefix.plus("read/"), KeyRange.prefix(prefix.plus("write/")), Value.EMPTY);
+        var queue = new WaiterQueue(prefix.plus("read/"), KeyRange.prefix(prefix.plus("write/")), 1);
+        var waiter = WaiterKey.create(deadline, queue, Value.EMPTY);
         waiter.acquire(deadline);
         return new Mutex.Held(waiter);
     }
@@ -28,7 +28,8 @@ public final class ReadWriteMutex {
     /// Acquires the write lock, blocking until no reader or writer is ahead in the queue.
     public Mutex.Held writeLock() {
         var deadline = SessionDeadline.of(session);
-        var waiter = WaiterKey.create(deadline, prefix.plus("write/"), KeyRange.prefix(prefix), Value.EMPTY);
+        var queue = new WaiterQueue(prefix.plus("write/"), KeyRange.prefix(prefix), 1);
+        var waiter = WaiterKey.create(deadline, queue, Value.EMPTY);
         waiter.acquire(deadline);
         return new Mutex.Held(waiter);
     }

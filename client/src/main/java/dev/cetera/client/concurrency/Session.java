@@ -3,6 +3,7 @@ package dev.cetera.client.concurrency;
 import dev.cetera.api.Refusal;
 import dev.cetera.client.CanceledException;
 import dev.cetera.client.Client;
+import dev.cetera.client.ClientException;
 import dev.cetera.client.DeadlineException;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.KeepAlive;
@@ -11,10 +12,12 @@ import dev.cetera.client.LeaseListener;
 import dev.cetera.client.RefusedException;
 import dev.cetera.client.transport.ReadOnlyFuture;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// A lease that is kept alive while this process runs. Attached keys are deleted when the session is closed, or when
 /// the process dies or loses contact with the cluster for longer than the TTL.
@@ -36,21 +39,33 @@ public final class Session implements AutoCloseable {
     }
 
     private final Client client;
-    private final Duration ttl;
-    private final KeepAlive lease;
+    private final LeasePool pool;
+    private final HeldKeyWatches watches;
+
+    /// Null for the private session of one acquisition of a [Coordinator], which has only its waiter key's lease.
+    private final @Nullable KeepAlive lease;
+
     private final WaiterLeases waiterLeases;
     private final SessionMonitor monitor;
     private final AtomicBoolean isLossReported = new AtomicBoolean();
     private final ReadOnlyFuture<EtcdException> lost = new ReadOnlyFuture<>();
 
     private Session(Client client, Duration ttl, Function<LeaseListener, KeepAlive> keepAlive) {
-        this.client = client;
-        this.ttl = ttl;
+        this(new LeasePool(client, ttl), new HeldKeyWatches(client), keepAlive);
+    }
+
+    /// @param keepAlive null for a private session, which shares its pool and is never closed
+    Session(LeasePool pool, HeldKeyWatches watches, @Nullable Function<LeaseListener, KeepAlive> keepAlive) {
+        this.client = pool.client();
+        this.pool = pool;
+        this.watches = watches;
         this.monitor = new SessionMonitor(client);
-        this.lease = keepAlive.apply(monitor);
-        this.waiterLeases = new WaiterLeases(client, ttl, monitor, this::markLost);
+        this.lease = keepAlive == null ? null : keepAlive.apply(monitor);
+        this.waiterLeases = new WaiterLeases(pool, monitor, this::markLost);
         monitor.start(this::state, waiterLeases::onResumed, this::markLost);
-        var unused = lease.lost().thenAccept(this::markLost);
+        if (lease != null) {
+            var unused = lease.lost().thenAccept(this::markLost);
+        }
     }
 
     /// Grants a lease with [#DEFAULT_TTL] and keeps it alive.
@@ -96,7 +111,7 @@ public final class Session implements AutoCloseable {
 
     /// Returns the ID of the session's lease, for attaching keys.
     public long leaseId() {
-        return lease.leaseId();
+        return Objects.requireNonNull(lease).leaseId();
     }
 
     /// Returns whether the session can be relied on, according to the local clock. It becomes false before the cluster
@@ -108,7 +123,7 @@ public final class Session implements AutoCloseable {
     /// Returns how long [#isAlive] stays true without another renewal, for work that needs time to stop. The leases
     /// last longer by a tenth of their TTL, and by at most 500 ms.
     public Duration remaining() {
-        return isLossReported.get() ? Duration.ZERO : waiterLeases.remaining(lease.remaining());
+        return isLossReported.get() ? Duration.ZERO : waiterLeases.remaining(lease == null ? pool.ttl() : lease.remaining());
     }
 
     /// Returns the state according to the local clock. A closed session counts as lost.
@@ -116,7 +131,7 @@ public final class Session implements AutoCloseable {
         if (!isAlive()) {
             return State.LOST;
         }
-        return lease.isAtRisk() || waiterLeases.areAtRisk() ? State.AT_RISK : State.RENEWING;
+        return (lease != null && lease.isAtRisk()) || waiterLeases.areAtRisk() ? State.AT_RISK : State.RENEWING;
     }
 
     /// Calls `listener` with the current state, and then with each change until the session is closed. The calls are
@@ -128,7 +143,7 @@ public final class Session implements AutoCloseable {
     /// A constant-time variant of [#isAlive] that ignores the waiter leases, for waiters that check their own. The
     /// loss of another waiter's lease ends the session slightly later.
     boolean isOwnLeaseAlive() {
-        return !isLossReported.get() && lease.isAlive();
+        return !isLossReported.get() && (lease == null || lease.isAlive());
     }
 
     /// Returns a future that completes with the cause when the session is lost, before another client can acquire what
@@ -140,49 +155,64 @@ public final class Session implements AutoCloseable {
     /// Marks the session as lost. Its keys are not deleted here, because their holders are only now being notified;
     /// they remain until they are released or expire. All renewals stop first, since dependents of `lost` may wait
     /// for the expiry.
-    private void markLost(EtcdException cause) {
+    void markLost(EtcdException cause) {
         if (isLossReported.compareAndSet(false, true)) {
-            lease.close();
-            waiterLeases.orphan();
+            stopRenewing(cause);
             monitor.publish(State.LOST);
             lost.completeInternal(cause);
         }
     }
 
+    private void stopRenewing(EtcdException cause) {
+        if (lease != null) {
+            lease.close();
+            pool.close();
+        }
+        waiterLeases.orphan(cause);
+    }
+
     /// Stops renewing the leases without revoking them. Attached keys remain until the leases expire.
     public void orphan() {
         monitor.stop();
-        lease.close();
-        waiterLeases.orphan();
+        stopRenewing(new ClientException(ClientException.Reason.LOCK_LOST));
     }
 
     /// Ends the session and deletes all attached keys. If the session was already lost, the cleanup runs in the
-    /// background.
+    /// background. An interrupted thread waits for it at most one second, and keeps its flag.
     @Override
     public void close() {
         boolean wasAlive = isAlive(); // the clock detects a loss before `lost` completes
-        monitor.stop();
-        lease.close();
-        var revocations = waiterLeases.close();
+        orphan();
+        waiterLeases.revokeAll();
         if (!wasAlive) {
             // Probably no member is reachable, and the caller must be free to react to the loss now.
-            var unused = waiterLeases.revokeAsync(lease);
+            var unused = pool.revoke(leaseId());
             return;
         }
         try {
             var timeout = client.config().timeout();
             client.lease()
-                    .within(timeout.isZero() || timeout.compareTo(ttl) > 0 ? ttl : timeout)
+                    .within(timeout.isZero() || timeout.compareTo(pool.ttl()) > 0 ? pool.ttl() : timeout)
                     .revoke(leaseId());
         } catch (RefusedException e) {
             if (!e.is(Refusal.LEASE_NOT_FOUND)) {
                 throw e; // a lease that is already gone needs no revocation
             }
-        } catch (CanceledException | DeadlineException e) {
-            var unused = waiterLeases.revokeAsync(lease); // this thread must not block, so revoke in the background
+        } catch (CanceledException e) {
+            var unused = pool.revoke(leaseId());
+        } catch (DeadlineException e) {
+            var unused = pool.revoke(leaseId());
             throw e;
         }
-        WaiterKey.await(revocations);
+        var unused = Waits.awaitRelease(pool.pendingRevocations(), Waits.FOREVER);
+    }
+
+    LeasePool pool() {
+        return pool;
+    }
+
+    HeldKeyWatches watches() {
+        return watches;
     }
 
     WaiterLeases waiterLeases() {

@@ -1,5 +1,6 @@
 package dev.cetera.client.concurrency;
 
+import dev.cetera.client.CanceledException;
 import dev.cetera.client.ClientException;
 import dev.cetera.client.DeadlineException;
 import dev.cetera.client.EtcdException;
@@ -21,7 +22,7 @@ record SessionDeadline(Session session, long startNanos, long timeoutNanos) {
     }
 
     static SessionDeadline of(Session session, Duration timeout) {
-        return new SessionDeadline(session, System.nanoTime(), timeout.toNanos());
+        return new SessionDeadline(session, System.nanoTime(), Waits.nanos(timeout));
     }
 
     /// Returns the remaining time, up to the given maximum.
@@ -46,7 +47,7 @@ record SessionDeadline(Session session, long startNanos, long timeoutNanos) {
             try {
                 return attempt.apply(attemptTimeout);
             } catch (EtcdException e) {
-                if (!e.mayPass() || Thread.currentThread().isInterrupted()) {
+                if (!e.mayPass()) {
                     throw e;
                 }
                 backOff();
@@ -58,7 +59,8 @@ record SessionDeadline(Session session, long startNanos, long timeoutNanos) {
         try {
             Thread.sleep(BACKOFF_MILLIS);
         } catch (InterruptedException e) {
-            Thread.currentThread().interrupt(); // the next request fails because of the interrupt
+            Thread.currentThread().interrupt();
+            throw CanceledException.of(EtcdException.Fate.UNKNOWN);
         }
     }
 }

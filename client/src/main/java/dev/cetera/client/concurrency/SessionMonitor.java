@@ -5,7 +5,6 @@ import dev.cetera.client.EtcdException;
 import dev.cetera.client.HistoryChangedException;
 import dev.cetera.client.Lease;
 import dev.cetera.client.LeaseListener;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,8 +15,6 @@ import java.util.function.Supplier;
 /// Turns the callbacks of a session's leases into changes of its state. Each listener has its own queue, so a slow one
 /// delays no other. Guarded by its own lock.
 final class SessionMonitor implements LeaseListener {
-    private static final System.Logger LOG = System.getLogger("dev.cetera.client");
-
     private final Client client;
     private final List<Subscriber> subscribers = new ArrayList<>();
     private final CompletableFuture<EtcdException> historyChanged = new CompletableFuture<>();
@@ -25,33 +22,9 @@ final class SessionMonitor implements LeaseListener {
     private volatile LongConsumer onResumed = id -> {};
     private Session.State published = Session.State.RENEWING;
 
-    private final class Subscriber {
-        private final Consumer<Session.State> listener;
-        private CompletableFuture<?> lastCall = CompletableFuture.allOf();
-
-        Subscriber(Consumer<Session.State> listener) {
-            this.listener = listener;
-        }
-
+    private record Subscriber(Consumer<Session.State> listener, CallbackQueue queue) {
         void send(Session.State state) {
-            lastCall = lastCall.thenRunAsync(
-                    () -> {
-                        try {
-                            listener.accept(state);
-                        } catch (Throwable e) {
-                            LOG.log(System.Logger.Level.ERROR, "uncaught exception in a session listener", e);
-                        }
-                    },
-                    this::execute);
-        }
-
-        /// A closed client would run the task on this thread, under the lock.
-        private void execute(Runnable task) {
-            if (client.isClosed()) {
-                var unused = CompletableFuture.runAsync(task);
-            } else {
-                client.later(task, Duration.ZERO);
-            }
+            queue.execute(() -> listener.accept(state));
         }
     }
 
@@ -73,7 +46,7 @@ final class SessionMonitor implements LeaseListener {
 
     synchronized void add(Consumer<Session.State> listener) {
         publish(currentState.get());
-        var subscriber = new Subscriber(listener);
+        var subscriber = new Subscriber(listener, new CallbackQueue(client));
         subscribers.add(subscriber);
         subscriber.send(published);
     }

@@ -64,20 +64,25 @@ public final class Stm {
                 .orElse(Long.MAX_VALUE - 1);
     }
 
-    /// Runs a function repeatedly until its transaction commits.
+    /// Runs a function repeatedly until its transaction commits. It backs off after repeated conflicts.
     ///
     /// @throws dev.cetera.client.EtcdException if a request fails; if its fate is unknown, the transaction may have
     ///     committed
     public static TxnResponse run(Client client, Isolation isolation, Consumer<Stm> body) {
         Map<Key, GetResponse> prefetchedKeys = Map.of();
+        var backoff = new ConflictBackoff();
         while (true) {
+            backoff.onAttempt();
             var stm = new Stm(client, isolation, prefetchedKeys);
             body.accept(stm);
             var response = stm.commit();
             if (response.succeeded()) {
                 return response;
             }
-            prefetchedKeys = stm.prefetchedReads(response);
+            var pause = backoff.onConflict();
+            Waits.sleep(pause);
+            // What the failed commit has read is outdated after a pause.
+            prefetchedKeys = pause.isZero() ? stm.prefetchedReads(response) : Map.of();
         }
     }
 

@@ -1,12 +1,11 @@
 package dev.cetera.client.concurrency;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.cetera.client.Client;
 import dev.cetera.client.ClientException;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.KeepAlive;
+import dev.cetera.client.Lease;
 import dev.cetera.client.LeaseListener;
-import dev.cetera.client.Txn;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -14,22 +13,16 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// The leases of one session's waiter keys; each [WaiterKey] has its own.
 ///
 /// A lease serves one acquisition, and its revocation deletes the key. Members then reject a late request that names
 /// the lease. If a restore brings the key back, nothing renews its lease, and no later acquisition has its name.
-/// Guarded by its lock.
+/// Thread-safe.
 final class WaiterLeases {
-    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
-    private static final Duration RETRY_DELAY = Duration.ofMillis(500);
-
-    private final Client client;
-    private final Duration ttl;
+    private final LeasePool pool;
     private final LeaseListener listener;
     private final Consumer<EtcdException> onLost;
 
@@ -39,42 +32,29 @@ final class WaiterLeases {
     /// The number of calls of [#onResumed].
     private final AtomicLong resumptions = new AtomicLong();
 
-    private final ReentrantLock lock = new ReentrantLock();
-
     /// Grows only under the lock, so that closing misses no lease.
     private final Set<KeepAlive> inUse = ConcurrentHashMap.newKeySet();
 
-    /// Completes when all revocations started so far have ended.
-    @GuardedBy("lock")
-    private CompletableFuture<?> revocations = CompletableFuture.allOf();
-
-    @GuardedBy("lock")
+    @GuardedBy("this")
     private boolean closed;
 
     /// Creates an instance without leases.
     ///
     /// @param onLost called when a lease is lost while a waiter key uses it
-    WaiterLeases(Client client, Duration ttl, LeaseListener listener, Consumer<EtcdException> onLost) {
+    WaiterLeases(LeasePool pool, LeaseListener listener, Consumer<EtcdException> onLost) {
+        this.pool = pool;
         this.listener = listener;
-        this.client = client;
-        this.ttl = ttl;
         this.onLost = onLost;
     }
 
-    /// Grants a new lease and keeps it alive.
-    KeepAlive grant(Duration timeout) {
-        var lease = client.lease().keepAlive(client.lease().within(timeout).grant(ttl), listener, Runnable::run);
-        boolean wasClosed;
-        lock.lock();
-        try {
-            wasClosed = closed;
-            if (!wasClosed) {
-                inUse.add(lease);
-            }
-        } finally {
-            lock.unlock();
+    /// Keeps a new lease alive.
+    KeepAlive add(Lease.GrantResponse grant) {
+        var lease = pool.client().lease().keepAlive(grant, listener, Runnable::run);
+        boolean isAdded;
+        synchronized (this) {
+            isAdded = !closed && inUse.add(lease);
         }
-        if (wasClosed) {
+        if (!isAdded) {
             var unused = revokeAsync(lease);
             throw new ClientException(ClientException.Reason.LOCK_LOST);
         }
@@ -124,20 +104,13 @@ final class WaiterLeases {
         if (held == null || !held.isAlive()) {
             return;
         }
-        var unused = client.kv()
-                .within(REQUEST_TIMEOUT)
-                .async()
-                .commit(Txn.when(held.exists()).then(held.getOldest()))
-                .whenComplete((response, failure) -> {
-                    if (failure instanceof EtcdException cause && cause.mayPass()) {
-                        client.later(() -> verifyHeldKey(leaseId), RETRY_DELAY);
-                    } else if (failure == null
-                            && held.isAlive()
-                            && (!response.succeeded()
-                                    || held.predecessorIn(response.get(0)).isPresent())) {
-                        onLost.accept(new ClientException(ClientException.Reason.LOCK_LOST));
-                    }
-                });
+        var unused = held.stillHolds().whenComplete((holds, failure) -> {
+            if (failure instanceof EtcdException cause && cause.mayPass()) {
+                pool.client().later(() -> verifyHeldKey(leaseId), LeasePool.RETRY_DELAY);
+            } else if (failure == null && !holds && held.isAlive()) {
+                onLost.accept(new ClientException(ClientException.Reason.LOCK_LOST));
+            }
+        });
     }
 
     /// Returns whether any lease in use is at risk.
@@ -152,66 +125,27 @@ final class WaiterLeases {
         heldKeys.remove(lease.leaseId());
     }
 
-    /// Revokes a lease in the background, which deletes its key and invalidates late requests. The future completes
-    /// when the revocation succeeds or is rejected, the lease has expired, or the client is closed.
+    /// Revokes a lease [in the background][LeasePool#revoke], which deletes its key and invalidates late requests.
     CompletableFuture<?> revokeAsync(KeepAlive lease) {
-        var future = new CompletableFuture<@Nullable Void>();
-        lock.lock();
-        try {
-            revocations = CompletableFuture.allOf(revocations, future);
-        } finally {
-            lock.unlock();
-        }
         remove(lease);
-        revoke(lease.leaseId(), System.nanoTime() + ttl.toNanos(), future);
-        return future;
+        return pool.revoke(lease.leaseId());
     }
 
-    private void revoke(long id, long deadlineNanos, CompletableFuture<@Nullable Void> future) {
-        var unused = client.lease().within(REQUEST_TIMEOUT).async().revoke(id).whenComplete((response, failure) -> {
-            boolean shouldRetry =
-                    failure instanceof EtcdException cause && cause.mayPass() && System.nanoTime() - deadlineNanos < 0;
-            if (shouldRetry) {
-                client.later(() -> revoke(id, deadlineNanos, future), RETRY_DELAY);
-            } else {
-                future.complete(null);
-            }
-        });
-    }
-
-    /// Stops granting and renewing leases.
-    void orphan() {
-        for (var lease : closeAndListLeases()) {
-            lease.close();
-        }
-    }
-
-    /// Stops granting leases, and revokes all. The future also covers the revocations that [#revokeAsync] started
-    /// earlier.
-    CompletableFuture<?> close() {
-        for (var lease : closeAndListLeases()) {
-            var unused = revokeAsync(lease);
-        }
-        return pendingRevocations();
-    }
-
-    /// Returns a future that completes when all revocations started so far have ended.
-    CompletableFuture<?> pendingRevocations() {
-        lock.lock();
-        try {
-            return revocations;
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    private List<KeepAlive> closeAndListLeases() {
-        lock.lock();
-        try {
+    /// Stops accepting and renewing leases, and reports the cause to the holders.
+    void orphan(EtcdException cause) {
+        List<KeepAlive> leases;
+        synchronized (this) {
             closed = true;
-            return List.copyOf(inUse);
-        } finally {
-            lock.unlock();
+            leases = List.copyOf(inUse);
+        }
+        leases.forEach(KeepAlive::close);
+        heldKeys.values().forEach(held -> held.markLost(cause));
+    }
+
+    /// Revokes all leases in the background, after [#orphan].
+    void revokeAll() {
+        for (var lease : inUse) {
+            var unused = revokeAsync(lease);
         }
     }
 }

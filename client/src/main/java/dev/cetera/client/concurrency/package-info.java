@@ -1,8 +1,10 @@
 /// Coordination recipes built on keys and leases.
 ///
+/// - [Coordinator] provides [FencedLock], [LeaderLatch], [DistributedSemaphore] and [DistributedCounter], which recover
+///   by themselves. Start there.
 /// - [Session] is a lease that is kept alive.
 /// - [Mutex], [ReadWriteMutex] and [Election] are queues of keys that belong to sessions. Internally, [WaiterKey] is an
-///   entry in such a queue, and [WaiterLeases] invalidates late requests for one.
+///   entry in such a [WaiterQueue], and [WaiterLeases] invalidates late requests for one.
 /// - [Barrier] and [DoubleBarrier] synchronize processes; [DistributedQueue] and [PriorityQueue] pass values between
 ///   them.
 /// - [Stm] runs a function as a transaction.

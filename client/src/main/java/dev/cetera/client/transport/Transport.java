@@ -294,6 +294,10 @@ public final class Transport {
 
     /// Runs `task` once, after a delay or as soon as the client is closed, so that callers who depend on it never hang.
     public void runAfterDelay(Runnable task, long delayNanos) {
+        if (delayNanos <= 0) {
+            transportConfig.executor().execute(task);
+            return;
+        }
         delayedTasks.add(task);
         // Checked after the task is registered, so that a concurrent close is not missed.
         if (schedule(() -> runOnce(task), delayNanos) == null || isClosed()) {
