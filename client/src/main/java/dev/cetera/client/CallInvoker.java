@@ -4,6 +4,7 @@ import dev.cetera.client.call.CallFailure;
 import dev.cetera.client.call.CallSettings;
 import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.client.call.StreamCall;
+import dev.cetera.client.transport.Requests;
 import dev.cetera.client.transport.TimedResponseMapper;
 import dev.cetera.client.transport.Transport;
 import io.grpc.MethodDescriptor;
@@ -45,12 +46,16 @@ record CallInvoker(Transport transport, CallSettings settings) {
 
     <Q, A, R> CompletableFuture<R> call(
             MethodDescriptor<Q, A> method, Q request, RetryPolicy retryPolicy, Function<A, R> mapper) {
-        return transport.call(method, request, retryPolicy, settings, mapper, EtcdException::from);
+        return transport.call(method, request, retryPolicy, settings, mapper, failure -> toException(request, failure));
     }
 
     <Q, A, R> CompletableFuture<R> callTimed(
             MethodDescriptor<Q, A> method, Q request, RetryPolicy retryPolicy, TimedResponseMapper<A, R> mapper) {
-        return transport.callTimed(method, request, retryPolicy, settings, mapper, EtcdException::from);
+        return transport.callTimed(method, request, retryPolicy, settings, mapper, failure -> toException(request, failure));
+    }
+
+    private static EtcdException toException(Object request, CallFailure failure) {
+        return Requests.isReadOnly(request) ? EtcdException.ofRead(failure) : EtcdException.from(failure);
     }
 
     <Q, A> StreamCall<Q, A> open(
@@ -67,12 +72,21 @@ record CallInvoker(Transport transport, CallSettings settings) {
 
     /// Waits for a call; an interrupt cancels it. Safe on virtual threads, because it parks without holding a lock.
     static <T> T await(CompletableFuture<T> future) {
+        return await(future, EtcdException.Fate.UNKNOWN);
+    }
+
+    /// The same for a call that changes nothing.
+    static <T> T awaitRead(CompletableFuture<T> future) {
+        return await(future, EtcdException.Fate.NOT_APPLIED);
+    }
+
+    private static <T> T await(CompletableFuture<T> future, EtcdException.Fate ifInterrupted) {
         try {
             return future.get();
         } catch (InterruptedException e) {
             future.cancel(true);
             Thread.currentThread().interrupt();
-            throw new CanceledException(EtcdException.Fate.UNKNOWN);
+            throw new CanceledException(ifInterrupted);
         } catch (ExecutionException e) {
             throw toUnchecked(e.getCause());
         }

@@ -5,8 +5,8 @@ import dev.cetera.client.call.CallFailure;
 import dev.cetera.client.transport.UnreachableException;
 import java.util.stream.Stream;
 
-/// The base class of the client's failures. The message is etcd's own text, with nothing added; [#code] is the gRPC
-/// status code.
+/// The base class of the client's failures. The message is etcd's own text, except that of a
+/// [ConnectionException]; [#code] is the gRPC status code.
 public abstract sealed class EtcdException extends RuntimeException
         permits RefusedException,
                 ConnectionException,
@@ -18,7 +18,7 @@ public abstract sealed class EtcdException extends RuntimeException
     private static final long serialVersionUID = 1;
 
     private final Code code;
-    private final Fate fate;
+    private Fate fate;
 
     /// The outcome of a failed request: whether it may have been applied.
     public enum Fate {
@@ -60,7 +60,7 @@ public abstract sealed class EtcdException extends RuntimeException
     /// Returns whether the client itself closed the connection or canceled the call, as opposed to an actual failure.
     public boolean isConnectionCanceled() {
         return code == Code.CANCELED
-                || text().equals("transport is closing")
+                || text().endsWith("transport is closing")
                 || text().contains("grpc: the client connection is closing");
     }
 
@@ -84,6 +84,13 @@ public abstract sealed class EtcdException extends RuntimeException
         };
     }
 
+    /// Returns the failure of a request that changes nothing.
+    static EtcdException ofRead(CallFailure failure) {
+        var exception = from(failure);
+        exception.fate = Fate.NOT_APPLIED;
+        return exception;
+    }
+
     /// Sets the cause to a [ConnectionException] if `failure` says why the endpoints are unreachable.
     EtcdException withUnreachableCause(CallFailure failure) {
         if (failure.status().getCause() instanceof UnreachableException unreachable) {
@@ -98,7 +105,9 @@ public abstract sealed class EtcdException extends RuntimeException
     private static EtcdException fromRemote(Code code, CallFailure failure, Fate fate) {
         var refusal = RefusedException.refusalOf(failure.text());
         if (code == Code.UNAVAILABLE && refusal == null && !failure.text().startsWith("etcdserver: ")) {
-            return new ConnectionException(failure.text(), fate);
+            var exception = new ConnectionException(failure.describe(), fate);
+            exception.initCause(failure.status().getCause());
+            return exception;
         }
         return failure.inDoubt()
                 ? RefusedException.inDoubt(code, failure.text())

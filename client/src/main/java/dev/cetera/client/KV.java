@@ -57,7 +57,7 @@ public final class KV {
 
     /// Reads a key or a range with the given options.
     public GetResponse get(Op.Get get) {
-        return CallInvoker.await(async.get(get));
+        return CallInvoker.awaitRead(async.get(get));
     }
 
     /// Reads a range at one revision and passes it to a consumer piece by piece, so that it need not fit in memory.
@@ -68,7 +68,7 @@ public final class KV {
     /// The whole range arrives as one chunk if the member has no `RangeStream` (etcd before 3.7) or cannot stream
     /// the request (custom sort orders, revision filters), and through the ordering and leasing wrappers.
     public GetResponse stream(KeyRange keys, GetOption option, Consumer<List<KeyValue>> chunkConsumer) {
-        return CallInvoker.await(async.stream(Op.get(keys, option), chunkConsumer));
+        return CallInvoker.awaitRead(async.stream(Op.get(keys, option), chunkConsumer));
     }
 
     /// Writes a key.

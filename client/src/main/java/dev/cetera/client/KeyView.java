@@ -74,7 +74,7 @@ public final class KeyView implements AutoCloseable {
     static KeyView open(KV kv, Watch watch, KeyRange keys) {
         var view = new KeyView(kv, watch, keys);
         try {
-            view.applyListing(CallInvoker.await(view.list(0, GetOption.DEFAULTS)));
+            view.applyListing(CallInvoker.awaitRead(view.list(0, GetOption.DEFAULTS)));
         } catch (RuntimeException e) {
             view.close();
             throw e;

@@ -116,7 +116,7 @@ final class RangeStreamCall extends CallFuture<GetResponse>
             }
             return;
         }
-        var error = EtcdException.from(failure);
+        var error = EtcdException.ofRead(failure);
         boolean isTransient = error.code() == Code.UNAVAILABLE
                 || (calls.hadStaleToken(failure) && reauthentications++ < CallInvoker.MAX_REAUTHENTICATIONS);
         if (summary == null && isTransient && attempts < MAX_ATTEMPTS) {

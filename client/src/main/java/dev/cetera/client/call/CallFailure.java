@@ -1,6 +1,7 @@
 package dev.cetera.client.call;
 
 import dev.cetera.api.Refusal;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 
 /// The reason why a call failed.
@@ -8,7 +9,8 @@ import io.grpc.Status;
 /// @param origin what ended the call
 /// @param sent whether the request may have reached a member
 /// @param inDoubt whether an earlier attempt may have been applied; the status describes only the last one
-public record CallFailure(Status status, Origin origin, boolean sent, boolean inDoubt) {
+/// @param call the method and the endpoint of the last attempt; empty if there was none
+public record CallFailure(Status status, Origin origin, boolean sent, boolean inDoubt, String call) {
     /// What ended the call.
     public enum Origin {
         /// The member or the connection to it.
@@ -26,6 +28,25 @@ public record CallFailure(Status status, Origin origin, boolean sent, boolean in
     /// Creates the failure of a call that has no earlier attempt in doubt.
     public CallFailure(Status status, Origin origin, boolean sent) {
         this(status, origin, sent, false);
+    }
+
+    /// Creates a failure that names no call.
+    public CallFailure(Status status, Origin origin, boolean sent, boolean inDoubt) {
+        this(status, origin, sent, inDoubt, "");
+    }
+
+    /// Returns a copy that names the call.
+    public CallFailure of(MethodDescriptor<?, ?> method, String endpoint) {
+        return new CallFailure(status, origin, sent, inDoubt, method.getBareMethodName() + " at " + endpoint);
+    }
+
+    /// Describes a failed connection. gRPC's own text, such as `io exception`, says neither what failed nor where.
+    public String describe() {
+        var cause = status.getCause();
+        var detail = cause == null || cause.getMessage() == null || text().contains(cause.getMessage())
+                ? ""
+                : " (" + cause.getMessage() + ")";
+        return (call.isEmpty() ? "" : call + " has failed: ") + text() + detail;
     }
 
     /// Returns whether the member rejected only the token, so that a new one may succeed.

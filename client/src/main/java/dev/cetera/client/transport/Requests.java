@@ -11,11 +11,11 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import io.grpc.MethodDescriptor;
 
 /// Classifies requests for failover, independently of the caller's [RetryPolicy].
-final class Requests {
+public final class Requests {
     private Requests() {}
 
     /// Whether the request is known to change no key, lease, member or permission.
-    static boolean isReadOnly(Object request) {
+    public static boolean isReadOnly(Object request) {
         if (request instanceof TxnRequest txn) {
             return txn.getSuccessList().stream().allMatch(Requests::isReadOnlyOp)
                     && txn.getFailureList().stream().allMatch(Requests::isReadOnlyOp);

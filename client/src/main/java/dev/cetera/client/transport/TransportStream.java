@@ -390,7 +390,7 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
                 if (failure.isStaleToken()) {
                     transport.invalidateToken(token);
                 }
-                finish(failure);
+                finish(failure.of(method, callee.address().text()));
             }
         }
     }

@@ -318,8 +318,10 @@ final class UnaryCall<Q, A> {
         if (currentCall != null && isPassedToGrpc) {
             currentCall.cancel(failure.text(), null);
         }
-        finish(endpoint, failure.status().getCode());
-        future.onFailure(new CallFailure(failure.status(), failure.origin(), sent, failure.inDoubt()));
+        var callee = endpoint;
+        finish(callee, failure.status().getCode());
+        var result = new CallFailure(failure.status(), failure.origin(), sent, failure.inDoubt());
+        future.onFailure(callee == null ? result : result.of(method, callee.address().text()));
     }
 
     private void finish(@Nullable Endpoint callee, Status.Code code) {
