@@ -15,33 +15,43 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Starts calls on the transport with the settings (timeout, metadata, endpoint) of one view of the client.
-record CallInvoker(Transport transport, CallSettings settings) {
+///
+/// @param namespace for the services to apply; the calls themselves have the store's keys
+record CallInvoker(Transport transport, CallSettings settings, KeyPrefix namespace) {
     /// The maximum number of consecutive times that a stream is reopened with a new token, as a member may reject each.
     static final int MAX_REAUTHENTICATIONS = 3;
+
+    private CallInvoker with(CallSettings newSettings) {
+        return new CallInvoker(transport, newSettings, namespace);
+    }
+
+    CallInvoker namespaced(Key prefix) {
+        return new CallInvoker(transport, settings, namespace.plus(prefix));
+    }
 
     CallInvoker within(Duration timeout) {
         if (timeout.isNegative() || timeout.isZero()) {
             throw new IllegalArgumentException("timeout must be positive: " + timeout);
         }
-        return new CallInvoker(transport, settings.withTimeout(timeout));
+        return with(settings.withTimeout(timeout));
     }
 
     /// Returns a copy without a timeout, for long-lived streams.
     CallInvoker withoutTimeout() {
-        return new CallInvoker(transport, new CallSettings(null, settings.metadata(), settings.endpoint()));
+        return with(new CallSettings(null, settings.metadata(), settings.endpoint()));
     }
 
     CallInvoker withEndpoint(String endpoint) {
-        return new CallInvoker(transport, settings.withEndpoint(endpoint));
+        return with(settings.withEndpoint(endpoint));
     }
 
     /// For a stream that is opened again when it fails. A member that cannot serve may then end it.
     CallInvoker redirectable() {
-        return new CallInvoker(transport, settings.withMetadata("cetera-failover", "true"));
+        return with(settings.withMetadata("cetera-failover", "true"));
     }
 
     CallInvoker requiringLeader() {
-        return new CallInvoker(transport, settings.withMetadata("hasleader", "true"));
+        return with(settings.withMetadata("hasleader", "true"));
     }
 
     <Q, A, R> CompletableFuture<R> call(

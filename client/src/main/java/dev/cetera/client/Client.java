@@ -38,6 +38,7 @@ public final class Client implements AutoCloseable {
 
     private final ClientConfig config;
     private final ClientExecutor executor;
+    private final boolean ownsExecutor;
     private final Transport transport;
     private final CallInvoker calls;
     /// Runs the application's listeners.
@@ -53,18 +54,25 @@ public final class Client implements AutoCloseable {
     ///
     /// @param pool the threads of the [ClientExecutor], which runs everything that [ClientConfig#executor] does not
     Client(ClientConfig config, Executor pool) {
+        this(config, new ClientExecutor(pool), null, KeyPrefix.NONE);
+    }
+
+    /// @param shared the transport whose connections a namespaced client uses, or null to create one
+    private Client(ClientConfig config, ClientExecutor executor, @Nullable Transport shared, KeyPrefix namespace) {
         this.config = config;
-        this.executor = new ClientExecutor(pool);
-        this.transport = new Transport(transportConfig(config, executor));
+        this.executor = executor;
+        this.ownsExecutor = shared == null;
+        this.transport = shared == null ? new Transport(transportConfig(config, executor)) : shared.newScope();
         var timeout = config.timeout();
         var defaults = timeout.isZero() ? CallSettings.DEFAULTS : CallSettings.DEFAULTS.withTimeout(timeout);
-        this.calls = new CallInvoker(transport, defaults);
-        var streamInvoker = new CallInvoker(transport, CallSettings.DEFAULTS);
-        this.kv = KV.over(new RemoteKV(calls));
+        this.calls = new CallInvoker(transport, defaults, namespace);
+        var streamInvoker = new CallInvoker(transport, CallSettings.DEFAULTS, namespace);
+        this.kv = namespace.apply(KV.over(new RemoteKV(calls)));
         this.listenerExecutor = config.executor().orElse(Runnable::run);
         this.keepAlives = new KeepAliveManager(streamInvoker, listenerExecutor);
         this.lease = new Lease(calls, keepAlives);
         this.watch = new Watch(calls, listenerExecutor);
+        transport.whenClosed(watch::close);
     }
 
     /// Connects to `endpoints` with default settings: no TLS configuration and no credentials.
@@ -83,7 +91,11 @@ public final class Client implements AutoCloseable {
     /// @throws DeadlineException if connecting or authenticating exceeds the dial timeout
     /// @throws EtcdException if authentication fails or the cluster is too old
     public static Client connect(ClientConfig config) {
-        var client = new Client(config, ClientExecutor.newCachedPool());
+        return connect(config, KeyPrefix.NONE);
+    }
+
+    private static Client connect(ClientConfig config, KeyPrefix namespace) {
+        var client = new Client(config, new ClientExecutor(ClientExecutor.newCachedPool()), null, namespace);
         try {
             client.dial();
         } catch (RuntimeException | Error e) {
@@ -166,7 +178,7 @@ public final class Client implements AutoCloseable {
         return CallInvoker.await(syncEndpointsAsync());
     }
 
-    /// Creates a client that authenticates as another user and has its own connections.
+    /// Creates a client that authenticates as another user and has its own connections. It keeps the namespace.
     public Client as(String user, String password) {
         var otherConfig = new ClientConfig(
                 endpoints(),
@@ -182,7 +194,23 @@ public final class Client implements AutoCloseable {
                 config.metadata(),
                 config.observer(),
                 config.executor());
-        return connect(otherConfig);
+        return connect(otherConfig, calls.namespace());
+    }
+
+    /// The same as [#namespaced(Key)].
+    public Client namespaced(String prefix) {
+        return namespaced(Key.of(prefix));
+    }
+
+    /// Returns a client that sees the keys below `prefix` as the whole keyspace, with its watches, views, recipes and
+    /// the Lock and Election services. Leases, compaction, members and the permissions of [#auth] remain the cluster's.
+    ///
+    /// It shares this client's connections and endpoints, and closes with it. Closing it ends only its own calls,
+    /// watches and keep-alives.
+    ///
+    /// @param prefix not empty; usually ends with a slash
+    public Client namespaced(Key prefix) {
+        return new Client(config, executor, transport, calls.namespace().plus(prefix));
     }
 
     /// Returns whether this client has been closed.
@@ -203,12 +231,14 @@ public final class Client implements AutoCloseable {
         keepAlives.close();
         watch.close();
         transport.close();
-        executor.release();
+        if (ownsExecutor) {
+            executor.release();
+        }
     }
 
     /// Returns an invoker with this client's settings over an application-supplied channel.
     CallInvoker invokerFor(Channel channel, CallOptions options) {
-        return new CallInvoker(transport.forChannel(channel, options), calls.settings());
+        return new CallInvoker(transport.forChannel(channel, options), calls.settings(), calls.namespace());
     }
 
     Executor listenerExecutor() {

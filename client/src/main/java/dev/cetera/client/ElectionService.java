@@ -1,5 +1,6 @@
 package dev.cetera.client;
 
+import com.google.protobuf.ByteString;
 import dev.cetera.api.v3electionpb.CampaignRequest;
 import dev.cetera.api.v3electionpb.ElectionGrpc;
 import dev.cetera.api.v3electionpb.LeaderRequest;
@@ -81,7 +82,7 @@ public final class ElectionService {
             return calls.call(
                     ElectionGrpc.getCampaignMethod(),
                     CampaignRequest.newBuilder()
-                            .setName(name.content())
+                            .setName(outer(name))
                             .setLease(lease)
                             .setValue(proclamation.content())
                             .build(),
@@ -89,8 +90,8 @@ public final class ElectionService {
                     response -> new CampaignResponse(
                             Protos.header(response.getHeader()),
                             new LeaderKey(
-                                    new Key(response.getLeader().getName()),
-                                    new Key(response.getLeader().getKey()),
+                                    calls.namespace().inner(new Key(response.getLeader().getName())),
+                                    calls.namespace().inner(new Key(response.getLeader().getKey())),
                                     response.getLeader().getRev(),
                                     response.getLeader().getLease())));
         }
@@ -111,10 +112,10 @@ public final class ElectionService {
         public CompletableFuture<LeaderResponse> leader(Key name) {
             return calls.call(
                     ElectionGrpc.getLeaderMethod(),
-                    LeaderRequest.newBuilder().setName(name.content()).build(),
+                    LeaderRequest.newBuilder().setName(outer(name)).build(),
                     RetryPolicy.ALWAYS,
                     response ->
-                            new LeaderResponse(Protos.header(response.getHeader()), Protos.keyValue(response.getKv())));
+                            new LeaderResponse(Protos.header(response.getHeader()), calls.namespace().inner(Protos.keyValue(response.getKv()))));
         }
 
         /// The asynchronous form of [ElectionService#resign].
@@ -127,10 +128,14 @@ public final class ElectionService {
         }
     }
 
-    private static dev.cetera.api.v3electionpb.LeaderKey toProto(LeaderKey leader) {
+    private ByteString outer(Key key) {
+        return calls.namespace().outer(key).content();
+    }
+
+    private dev.cetera.api.v3electionpb.LeaderKey toProto(LeaderKey leader) {
         return dev.cetera.api.v3electionpb.LeaderKey.newBuilder()
-                .setName(leader.name().content())
-                .setKey(leader.key().content())
+                .setName(outer(leader.name()))
+                .setKey(outer(leader.key()))
                 .setRev(leader.revision())
                 .setLease(leader.lease())
                 .build();

@@ -35,6 +35,11 @@ public final class KV {
         return new KV(async.within(timeout));
     }
 
+    /// Returns a view that is confined to the keys below a prefix; see [Client#namespaced(Key)].
+    public KV namespaced(Key prefix) {
+        return KeyPrefix.NONE.plus(prefix).apply(this);
+    }
+
     /// Reads one key.
     public GetResponse get(String key) {
         return get(Op.get(key));

@@ -40,6 +40,15 @@ public record KeyRange(Key key, Key end) {
         return new KeyRange(UNBOUNDED_END, UNBOUNDED_END);
     }
 
+    /// Returns this range with a prefix before its keys. An unbounded range ends at the end of the prefix.
+    public KeyRange below(Key prefix) {
+        if (isSingle()) {
+            return of(prefix.plus(key));
+        }
+        // The range of all keys starts at the byte 0, which corresponds to the prefix itself.
+        return between(equals(all()) ? prefix : prefix.plus(key), isOpen() ? prefix.prefixEnd() : prefix.plus(end));
+    }
+
     /// Returns whether the range selects a single key.
     public boolean isSingle() {
         return end.isEmpty();

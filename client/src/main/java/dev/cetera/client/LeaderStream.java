@@ -31,7 +31,7 @@ final class LeaderStream implements Observing, StreamCall.Listener<LeaderRequest
 
     LeaderStream(CallInvoker calls, Key name, Consumer<ElectionService.LeaderResponse> listener) {
         this.calls = calls;
-        this.name = name;
+        this.name = calls.namespace().outer(name);
         this.listener = listener;
         this.serial = new SerialExecutor(calls.transport().executor());
     }
@@ -74,7 +74,7 @@ final class LeaderStream implements Observing, StreamCall.Listener<LeaderRequest
         serial.execute(() -> {
             sourceStream.request(1);
             reauthentications = 0;
-            var leader = Protos.keyValue(response.getKv());
+            var leader = calls.namespace().inner(Protos.keyValue(response.getKv()));
             if (!closed && !leader.equals(lastLeader)) {
                 lastLeader = leader;
                 listener.accept(new ElectionService.LeaderResponse(Protos.header(response.getHeader()), leader));

@@ -77,6 +77,11 @@ public final class Lease {
         return new Lease(calls.within(timeout), keepAlives);
     }
 
+    /// Returns a view that lists only the keys below a prefix, without it; see [Client#namespaced(Key)].
+    public Lease namespaced(Key prefix) {
+        return new Lease(calls.namespaced(prefix), keepAlives);
+    }
+
     /// Grants a lease with an ID that the server chooses.
     ///
     /// @param ttl at least one second; rounded up to whole seconds
@@ -191,7 +196,7 @@ public final class Lease {
                             response.getID(),
                             response.getTTL(),
                             response.getGrantedTTL(),
-                            response.getKeysList().stream().map(Key::new).toList()));
+                            calls.namespace().inner(response.getKeysList().stream().map(Key::new).toList())));
         }
 
         /// The asynchronous form of [Lease#leases].

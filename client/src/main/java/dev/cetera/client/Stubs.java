@@ -8,7 +8,7 @@ import dev.cetera.api.etcdserverpb.WatchGrpc;
 import io.grpc.stub.AbstractStub;
 
 /// Creates services over the caller's own generated gRPC stub and its channel. They use the size limits, metadata,
-/// credentials and retry rules of `client`, as well as the stub's call options. The caller keeps ownership of the
+/// credentials, namespace and retry rules of `client`, as well as the stub's call options. The caller keeps ownership of the
 /// channel; closing the client ends the calls that it made over it. Create each service once and reuse it.
 ///
 /// This class and [dev.cetera.client.naming.NamedServices] are the client's gRPC integration points: no other public
@@ -18,7 +18,8 @@ public final class Stubs {
 
     /// Creates a KV service over the stub's channel.
     public static KV kv(KVGrpc.KVFutureStub stub, Client client) {
-        return KV.over(new RemoteKV(newInvoker(stub, client)));
+        var calls = newInvoker(stub, client);
+        return calls.namespace().apply(KV.over(new RemoteKV(calls)));
     }
 
     /// Creates a Lease service over the stub's channel.

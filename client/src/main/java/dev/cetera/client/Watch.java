@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /// The Watch service. Events are consumed through a callback, a publisher, an iterator or a [KeyView].
@@ -15,8 +16,8 @@ public final class Watch {
     private final CallInvoker calls;
     private final @Nullable Duration openTimeout;
     private final Executor listenerExecutor;
-    private final ConcurrentHashMap<WatchOption.Leader, WatchMultiplexer> multiplexers = new ConcurrentHashMap<>();
-    private volatile boolean closed;
+    private final ConcurrentHashMap<WatchOption.Leader, WatchMultiplexer> multiplexers;
+    private final AtomicBoolean closed;
 
     /// Creates the service.
     ///
@@ -25,6 +26,21 @@ public final class Watch {
         this.calls = calls.withoutTimeout();
         this.openTimeout = calls.settings().timeout();
         this.listenerExecutor = listenerExecutor;
+        this.multiplexers = new ConcurrentHashMap<>();
+        this.closed = new AtomicBoolean();
+    }
+
+    private Watch(Watch shared, Key prefix) {
+        this.calls = shared.calls.namespaced(prefix);
+        this.openTimeout = shared.openTimeout;
+        this.listenerExecutor = shared.listenerExecutor;
+        this.multiplexers = shared.multiplexers;
+        this.closed = shared.closed;
+    }
+
+    /// Returns a view that is confined to the keys below a prefix; see [Client#namespaced(Key)].
+    public Watch namespaced(Key prefix) {
+        return new Watch(this, prefix);
     }
 
     /// Starts a watch that delivers to `listener`. Returns immediately; see [Watching#created].
@@ -37,7 +53,7 @@ public final class Watch {
     /// busy the application is.
     public Watching listen(KeyRange keys, WatchOption option, WatchListener listener, Executor executor) {
         var dispatcher = new WatchListenerDispatcher(newSerialExecutor(executor), listener);
-        var watcher = new Watcher(multiplexer(option), keys, option, dispatcher);
+        var watcher = new Watcher(multiplexer(option), calls.namespace(), keys, option, dispatcher);
         if (listener instanceof Watcher.ConnectListener connectListener) {
             watcher.setConnectListener(connectListener);
         }
@@ -77,7 +93,7 @@ public final class Watch {
     /// Starts a watch like [#open], but does not block. Use it with an explicit start revision, or when unresponsive
     /// members must not delay the caller.
     public WatchIterator begin(KeyRange keys, WatchOption option) {
-        return new WatchIterator(signal -> start(new Watcher(multiplexer(option), keys, option, signal)));
+        return new WatchIterator(signal -> start(new Watcher(multiplexer(option), calls.namespace(), keys, option, signal)));
     }
 
     /// Watches one key with the default options; see [#open(KeyRange, WatchOption)].
@@ -89,7 +105,7 @@ public final class Watch {
     /// no more batches than it requests (backpressure).
     public Flow.Publisher<WatchBatch> publisher(KeyRange keys, WatchOption option) {
         return subscriber -> new WatchSubscription(subscriber, newSerialExecutor(listenerExecutor))
-                .start(signal -> start(new Watcher(multiplexer(option), keys, option, signal)));
+                .start(signal -> start(new Watcher(multiplexer(option), calls.namespace(), keys, option, signal)));
     }
 
     /// Asks the members for an immediate progress notification, which goes to each watch that has
@@ -118,14 +134,14 @@ public final class Watch {
                 option.leader(),
                 leader ->
                         new WatchMultiplexer(leader == WatchOption.Leader.REQUIRED ? calls.requiringLeader() : calls));
-        if (closed) {
+        if (closed.get()) {
             multiplexer.close();
         }
         return multiplexer;
     }
 
     void close() {
-        closed = true;
+        closed.set(true);
         multiplexers.values().forEach(WatchMultiplexer::close);
     }
 }

@@ -24,7 +24,11 @@ final class Watcher implements Watching {
     private static final long BATCH_OVERHEAD_BYTES = 256;
 
     private final WatchMultiplexer multiplexer;
+    private final KeyPrefix namespace;
+
+    /// The store's keys. Only the queued events are without the namespace's prefix.
     private final KeyRange keys;
+
     private final WatchOption option;
     private final Runnable signal;
     private final Queue<QueuedBatch> queue = new ConcurrentLinkedQueue<>();
@@ -65,9 +69,10 @@ final class Watcher implements Watching {
     /// Creates a watcher that has not started.
     ///
     /// @param signal runs on any thread, once for each batch that [#poll] can return and once for the [#end]
-    Watcher(WatchMultiplexer multiplexer, KeyRange keys, WatchOption option, Runnable signal) {
+    Watcher(WatchMultiplexer multiplexer, KeyPrefix namespace, KeyRange keys, WatchOption option, Runnable signal) {
         this.multiplexer = multiplexer;
-        this.keys = keys;
+        this.namespace = namespace;
+        this.keys = namespace.outer(keys);
         this.option = option;
         this.signal = signal;
         this.nextRevision = option.startRevision();
@@ -207,7 +212,7 @@ final class Watcher implements Watching {
     boolean receive(Header header, List<WatchEvent> events, long bytes, boolean hasMoreFragments) {
         for (var event : events) {
             if (event.revision() >= nextRevision) {
-                fragments.add(event);
+                fragments.add(namespace.inner(event));
             }
         }
         fragmentBytes += bytes;

@@ -21,11 +21,9 @@ import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
@@ -43,9 +41,14 @@ public final class Transport {
     private final LeaderMonitor monitor;
     private final AuthTokenCache tokens;
     /// Endpoints outside the balancer, used only by calls that name them.
-    private final ConcurrentHashMap<String, Endpoint> namedEndpoints = new ConcurrentHashMap<>();
-    /// The transports over application-supplied channels. They share this one's timer and close with it.
-    private final Queue<Transport> externalTransports = new ConcurrentLinkedQueue<>();
+    private final ConcurrentHashMap<String, Endpoint> namedEndpoints;
+    /// The scopes, and the transports over application-supplied channels. They share this one's timer and close with it.
+    private final Set<Transport> dependents = ConcurrentHashMap.newKeySet();
+    /// The transport of which this one is a [scope][#newScope], or null.
+    private final @Nullable Transport parent;
+    /// What ends each open call of a scope. Other transports end theirs by closing the connections.
+    private final Set<Runnable> scopedCalls = ConcurrentHashMap.newKeySet();
+    private volatile boolean isScopeClosed;
     /// Delayed tasks and close hooks. Closing the client stops the timer and runs them all.
     private final Set<Runnable> delayedTasks = ConcurrentHashMap.newKeySet();
 
@@ -72,6 +75,45 @@ public final class Transport {
         this.balancer = new Balancer(this::newEndpoint, transportConfig.executor());
         this.monitor = new LeaderMonitor(this, balancer);
         this.tokens = new AuthTokenCache(this::loginInRootContext, transportConfig.executor());
+        this.namedEndpoints = new ConcurrentHashMap<>();
+        this.parent = null;
+    }
+
+    private Transport(Transport parent) {
+        this.transportConfig = parent.transportConfig;
+        this.timer = parent.timer;
+        this.channelFactory = parent.channelFactory;
+        this.balancer = parent.balancer;
+        this.monitor = parent.monitor;
+        this.tokens = parent.tokens;
+        this.namedEndpoints = parent.namedEndpoints;
+        this.parent = parent;
+    }
+
+    /// Returns a transport on the same connections, whose closing ends only its own calls and delayed tasks.
+    public Transport newScope() {
+        return adopt(new Transport(this));
+    }
+
+    private Transport adopt(Transport dependent) {
+        dependents.add(dependent);
+        if (isClosed()) {
+            dependent.shutdown();
+        }
+        return dependent;
+    }
+
+    /// Registers what ends a call when this scope closes. The call must check [#isClosed] afterwards.
+    void onCallStart(Runnable closeTask) {
+        if (parent != null) {
+            scopedCalls.add(closeTask);
+        }
+    }
+
+    void onCallEnd(Runnable closeTask) {
+        if (parent != null) {
+            scopedCalls.remove(closeTask);
+        }
     }
 
     private static ScheduledThreadPoolExecutor newTimer() {
@@ -94,11 +136,7 @@ public final class Transport {
                 external.channelFactory::connect,
                 timer,
                 transportConfig));
-        externalTransports.add(external);
-        if (isClosed()) {
-            external.shutdown();
-        }
-        return external;
+        return adopt(external);
     }
 
     private Endpoint newEndpoint(EndpointAddress endpointAddress) {
@@ -109,6 +147,9 @@ public final class Transport {
     }
 
     private Endpoint startNamedEndpoint(String address) {
+        if (parent != null) {
+            return parent.startNamedEndpoint(address);
+        }
         var created = newEndpoint(EndpointAddress.parse(address));
         created.start();
         if (isClosed()) {
@@ -335,15 +376,25 @@ public final class Transport {
 
     public void close() {
         shutdown();
-        externalTransports.forEach(Transport::shutdown);
-        timer.shutdownNow();
+        if (parent == null) {
+            timer.shutdownNow();
+        } else {
+            parent.dependents.remove(this);
+        }
     }
 
     private void shutdown() {
-        balancer.close();
+        isScopeClosed = true;
+        if (parent == null) {
+            balancer.close();
+        }
         delayedTasks.forEach(task -> transportConfig.executor().execute(() -> runOnce(task)));
-        namedEndpoints.values().forEach(Endpoint::close);
-        channelFactory.close(this::hasOpenCalls);
+        scopedCalls.forEach(transportConfig.executor()::execute);
+        if (parent == null) {
+            namedEndpoints.values().forEach(Endpoint::close);
+            channelFactory.close(this::hasOpenCalls);
+        }
+        dependents.forEach(Transport::shutdown);
     }
 
     private boolean hasOpenCalls() {
@@ -351,7 +402,7 @@ public final class Transport {
     }
 
     public boolean isClosed() {
-        return balancer.isClosed();
+        return isScopeClosed || balancer.isClosed();
     }
 
     TransportConfig config() {

@@ -68,6 +68,7 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
     }
 
     void start() {
+        transport.onCallStart(closeTask);
         var timeout = settings.timeout();
         if (timeout != null) {
             deadlineTask = transport.schedule(
@@ -217,7 +218,7 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
             finish(transport.isClosed() ? Failures.CLOSED : Failures.startFailed(e));
             return;
         }
-        if (transport.isClosed()) {
+        if (transport.balancer().isClosed()) {
             finish(Failures.CLOSED); // gRPC never closes a call that starts after its event loop has stopped
             return;
         }
@@ -289,6 +290,7 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
         if (!finished.compareAndSet(false, true)) {
             return;
         }
+        transport.onCallEnd(closeTask);
         transport.balancer().removeWaiter(openTask);
         var task = deadlineTask;
         if (task != null) {

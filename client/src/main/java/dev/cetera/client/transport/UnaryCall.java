@@ -43,6 +43,7 @@ final class UnaryCall<Q, A> {
     private final long startNanos = System.nanoTime();
     private final AtomicBoolean finished = new AtomicBoolean();
     private final Runnable attemptTask = this::attempt;
+    private final Runnable closeTask = () -> fail(Failures.CLOSED);
 
     /// The current attempt, or null. An attempt that has ended must not be canceled, because the event loop of a
     /// closed client rejects tasks.
@@ -90,6 +91,7 @@ final class UnaryCall<Q, A> {
     }
 
     void start() {
+        transport.onCallStart(closeTask);
         var timeout = settings.timeout();
         if (timeout != null) {
             deadlineTask = transport.schedule(
@@ -222,7 +224,9 @@ final class UnaryCall<Q, A> {
         }
         if (transport.isClosed()) {
             fail(Failures.CLOSED); // gRPC never closes a call that starts after its event loop has stopped
-            return;
+            if (transport.balancer().isClosed()) {
+                return;
+            }
         }
         isPassedToGrpc = true;
         if (finished.get()) {
@@ -325,6 +329,7 @@ final class UnaryCall<Q, A> {
     }
 
     private void finish(@Nullable Endpoint callee, Status.Code code) {
+        transport.onCallEnd(closeTask);
         var task = deadlineTask;
         if (task != null) {
             task.cancel(false);

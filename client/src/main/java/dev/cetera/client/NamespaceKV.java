@@ -1,18 +1,5 @@
-package dev.cetera.client.namespace;
+package dev.cetera.client;
 
-import dev.cetera.client.AsyncKV;
-import dev.cetera.client.CompactOption;
-import dev.cetera.client.CompactResponse;
-import dev.cetera.client.Compare;
-import dev.cetera.client.DeleteResponse;
-import dev.cetera.client.GetResponse;
-import dev.cetera.client.KeyRange;
-import dev.cetera.client.KeyValue;
-import dev.cetera.client.Op;
-import dev.cetera.client.OpResponse;
-import dev.cetera.client.PutResponse;
-import dev.cetera.client.Txn;
-import dev.cetera.client.TxnResponse;
 import dev.cetera.client.transport.ChainedFuture;
 import java.time.Duration;
 import java.util.List;
@@ -20,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /// Adds the namespace's prefix to the keys of requests, and removes it from those of responses.
-record NamespaceKV(AsyncKV delegate, Namespace namespace) implements AsyncKV {
+record NamespaceKV(AsyncKV delegate, KeyPrefix namespace) implements AsyncKV {
     @Override
     public CompletableFuture<GetResponse> get(Op.Get get) {
         return ChainedFuture.of(delegate.get(addPrefix(get)), this::removePrefix);
