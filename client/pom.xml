@@ -50,6 +50,11 @@
       </exclusions>
     </dependency>
     <dependency>
+      <!-- Parses the JSON of service endpoints. -->
+      <groupId>org.snakeyaml</groupId>
+      <artifactId>snakeyaml-engine</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
       <version>${protobuf.client.version}</version>

@@ -8,6 +8,7 @@ module dev.cetera.client {
     requires com.google.protobuf;
     requires io.grpc;
     requires io.grpc.netty.shaded;
+    requires org.snakeyaml.engine;
     requires static com.google.errorprone.annotations;
     requires static org.jspecify;
 

@@ -9,9 +9,13 @@ import dev.cetera.client.Value;
 import dev.cetera.client.concurrency.PersistentKey;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.TreeMap;
 
-/// A registry of service addresses. Each address is a key of the form `service/address`. Attach it to a session's lease
-/// to have it removed when the serving process ends.
+/// A registry of service addresses. Each is a key of the form `service/ID`, whose value has the address as in etcd's Go
+/// client. The ID is the address unless you give one. Attach the key to a session's lease to have it removed when the
+/// serving process ends.
 public final class Naming {
     private final KV kv;
 
@@ -24,28 +28,41 @@ public final class Naming {
     ///
     /// @param option usually sets a lease
     public void register(String service, String address, PutOption option) {
-        kv.put(prefix(service).plus(address), valueOf(address), option);
+        kv.put(prefix(service).plus(address), valueOf(address, Map.of()), option);
     }
 
     /// Registers an address until the result is closed or this process ends, and again after each loss of its lease.
     public static PersistentKey keepRegistered(Client client, String service, String address, Duration ttl) {
-        return PersistentKey.create(client, prefix(service).plus(address), valueOf(address), ttl);
+        return keepRegistered(client, service, address, address, Map.of(), ttl);
     }
 
-    private static Value valueOf(String address) {
-        return Value.of("{\"Op\":0,\"Addr\":" + toJsonString(address) + ",\"Metadata\":null}");
+    /// The same with an ID of the caller's choice, and with metadata that [#endpoints] returns.
+    public static PersistentKey keepRegistered(
+            Client client, String service, String id, String address, Map<String, String> metadata, Duration ttl) {
+        return PersistentKey.create(client, prefix(service).plus(id), valueOf(address, metadata), ttl);
     }
 
-    /// Removes an address of a service.
+    private static Value valueOf(String address, Map<String, String> metadata) {
+        var fields = new StringJoiner(",", "{", "}").setEmptyValue("null");
+        new TreeMap<>(metadata).forEach((name, text) -> fields.add(toJsonString(name) + ":" + toJsonString(text)));
+        return Value.of("{\"Op\":0,\"Addr\":" + toJsonString(address) + ",\"Metadata\":" + fields + "}");
+    }
+
+    /// Removes an instance of a service by its ID, which is its address unless it was registered with another.
     public void unregister(String service, String address) {
         kv.delete(prefix(service).plus(address));
     }
 
     /// Lists the registered addresses of a service.
     public List<String> addresses(String service) {
+        return endpoints(service).stream().map(ServiceEndpoint::address).toList();
+    }
+
+    /// Lists the registered instances of a service, in the order of their IDs.
+    public List<ServiceEndpoint> endpoints(String service) {
         var prefix = prefix(service);
         return kv.get(KeyRange.prefix(prefix)).kvs().stream()
-                .map(keyValue -> keyValue.key().without(prefix.length()).string())
+                .map(keyValue -> ServiceEndpoint.of(prefix, keyValue))
                 .toList();
     }
 
@@ -60,7 +77,7 @@ public final class Naming {
             char c = text.charAt(i);
             if (c == '"' || c == '\\') {
                 json.append('\\').append(c);
-            } else if (c < ' ') {
+            } else if (c < ' ' || (c >= 0x7f && c <= 0x9f) || c >= 0xfffe) {
                 json.append("\\u%04x".formatted((int) c));
             } else {
                 json.append(c);

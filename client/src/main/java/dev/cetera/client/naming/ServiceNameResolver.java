@@ -177,10 +177,10 @@ final class ServiceNameResolver extends NameResolver {
     }
 
     private List<EquivalentAddressGroup> resolveAddresses(KeyView currentView) {
-        int prefixLength = Naming.prefix(service).length();
+        var prefix = Naming.prefix(service);
         var groups = new ArrayList<EquivalentAddressGroup>();
         for (var kv : currentView.all()) {
-            var text = kv.key().without(prefixLength).string();
+            var text = ServiceEndpoint.of(prefix, kv).address();
             int colon = text.lastIndexOf(':');
             try {
                 var host = text.substring(0, colon).replaceAll("^\\[|\\]$", "");
