@@ -4,6 +4,7 @@ import dev.cetera.client.call.CallFailure;
 import dev.cetera.client.call.CallSettings;
 import dev.cetera.client.call.RetryPolicy;
 import dev.cetera.client.call.StreamCall;
+import dev.cetera.client.transport.CallFuture;
 import dev.cetera.client.transport.Requests;
 import dev.cetera.client.transport.TimedResponseMapper;
 import dev.cetera.client.transport.Transport;
@@ -11,6 +12,7 @@ import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 record CallInvoker(Transport transport, CallSettings settings, KeyPrefix namespace) {
     /// The maximum number of consecutive times that a stream is reopened with a new token, as a member may reject each.
     static final int MAX_REAUTHENTICATIONS = 3;
+
+    /// How long a watch or keep-alive stream outlasts its last user.
+    static final long IDLE_STREAM_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private CallInvoker with(CallSettings newSettings) {
         return new CallInvoker(transport, newSettings, namespace);
@@ -92,6 +97,9 @@ record CallInvoker(Transport transport, CallSettings settings, KeyPrefix namespa
 
     private static <T> T await(CompletableFuture<T> future, EtcdException.Fate ifInterrupted) {
         try {
+            if (future instanceof CallFuture<T> call) {
+                call.workUntilDone();
+            }
             return future.get();
         } catch (InterruptedException e) {
             future.cancel(true);

@@ -11,7 +11,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -52,13 +54,23 @@ final class KeepAliveManager {
     /// Why the last stream has failed; null after a response.
     private @Nullable EtcdException lastFailure;
 
-    /// The periodic [#tick]; null while no lease is held.
+    /// The periodic [#tick]; null while the manager is idle.
     private @Nullable ScheduledFuture<?> tickTask;
+
+    /// The new leases. Thread-safe, as is the next field.
+    private final Queue<Arrival> arrivals = new ConcurrentLinkedQueue<>();
+
+    /// Whether a further tick is certain.
+    private volatile boolean isTicking;
+
+    private long idleSinceNanos = System.nanoTime();
 
     private boolean closed;
     private long backoffNanos = INITIAL_BACKOFF_NANOS;
     private long reopenAtNanos = System.nanoTime();
     private long tickEndNanos = System.nanoTime();
+
+    private record Arrival(KeptLease lease, Header header) {}
 
     private record Renewal(KeptLease lease, long sentNanos) {
         boolean canExtend() {
@@ -113,19 +125,27 @@ final class KeepAliveManager {
         });
     }
 
+    /// While the ticks run, the next one takes the lease over, so a short hold wakes no thread.
     private KeepAlive register(KeptLease lease, Header header) {
-        serial.execute(() -> {
-            lease.isOfKnownHistory = history.isContinuedBy(header);
-            leases.add(lease);
-            if (tickTask == null) {
-                history.record(header);
-                tick();
-            }
-        });
+        arrivals.add(new Arrival(lease, header));
+        if (!isTicking) {
+            serial.execute(this::tick);
+        }
         return lease;
     }
 
     // Serial executor only
+
+    private void admitArrivals() {
+        for (var arrival = arrivals.poll(); arrival != null; arrival = arrivals.poll()) {
+            arrival.lease.isOfKnownHistory = history.isContinuedBy(arrival.header);
+            if (leases.isEmpty()) {
+                history.record(arrival.header);
+            }
+            leases.add(arrival.lease);
+            idleSinceNanos = System.nanoTime();
+        }
+    }
 
     /// Skips the ticks that have queued up behind a long one.
     private void tickIfDue() {
@@ -137,6 +157,8 @@ final class KeepAliveManager {
 
     /// Expires leases, maintains the streams and sends due renewals. If a tick fails, the next one repeats its work.
     private void tick() {
+        isTicking = false; // before the arrivals are taken, so that a later one is not missed if the ticks end
+        admitArrivals();
         if (tickTask == null && !leases.isEmpty()) {
             tickTask = calls.transport().schedulePeriodic(() -> serial.execute(this::tickIfDue), TICK_NANOS);
         }
@@ -146,10 +168,16 @@ final class KeepAliveManager {
             leases.stream().findFirst().ifPresent(lease -> lease.renewAtNanos = now);
         }
         boolean isLate = scanLeases(now);
+        if (!leases.isEmpty()) {
+            idleSinceNanos = now;
+        }
+        // A stream that has failed may have missed a restore, so the next lease begins anew.
+        boolean isIdle = leases.isEmpty()
+                && (closed || failedCall != null || now - idleSinceNanos >= CallInvoker.IDLE_STREAM_NANOS);
         // A stream that has not opened may only be waiting for a connection, but replacing it is harmless.
         if (stream != null
                 && (isLate
-                        || leases.isEmpty()
+                        || isIdle
                         || (!stream.isOpen && now - stream.requestedNanos > MAX_RESPONSE_TIMEOUT_NANOS))) {
             lateStreams.add(stream);
             leave(stream);
@@ -160,7 +188,7 @@ final class KeepAliveManager {
                 late.call.cancel();
             }
         }
-        if (leases.isEmpty()) {
+        if (isIdle) {
             history.clear();
             failedCall = null;
             if (tickTask != null) {
@@ -170,6 +198,7 @@ final class KeepAliveManager {
         } else if (stream == null && reopenAtNanos - now <= 0) {
             stream = new RenewalStream();
         }
+        isTicking = tickTask != null && !closed;
         renewDue();
     }
 
@@ -271,6 +300,7 @@ final class KeepAliveManager {
         }
 
         private void handleResponse(LeaseKeepAliveResponse response) {
+            admitArrivals();
             backoffNanos = INITIAL_BACKOFF_NANOS;
             lastFailure = null;
             var header = Protos.header(response.getHeader());

@@ -54,6 +54,16 @@ final class SerialExecutor implements Executor {
         }
     }
 
+    /// Like [#execute], but saves a thread switch if no task is pending. The caller must be a client thread that holds
+    /// no lock, and there must be no delegate.
+    void executeHereIfIdle(Runnable task) {
+        tasks.add(task);
+        if (pendingTasks.getAndIncrement() == 0) {
+            isSliceScheduled.set(true);
+            runSlice();
+        }
+    }
+
     private void scheduleSlice() {
         isSliceScheduled.set(true);
         clientExecutor.execute(submitSliceTask);

@@ -63,6 +63,8 @@ final class WatchMultiplexer {
     /// A progress request waits until all watches are created, so that its response reaches them too.
     private boolean progressRequested;
 
+    private long idleSinceNanos;
+    private boolean isIdleCheckScheduled;
     private boolean isBackingOff;
     private boolean closed;
     private long backoffNanos = INITIAL_BACKOFF_NANOS;
@@ -89,9 +91,7 @@ final class WatchMultiplexer {
             if (watchers.remove(watcher)) {
                 pendingCreates.remove(watcher);
                 cancelWatch(watcher);
-                if (watchers.isEmpty() && stream != null) {
-                    stream.cancel();
-                }
+                closeWhenIdle();
             }
         });
     }
@@ -131,6 +131,33 @@ final class WatchMultiplexer {
     }
 
     // Serial executor only
+
+    /// Ends the stream once it has had no watch for a while. A lock's waiters would otherwise open one each.
+    private void closeWhenIdle() {
+        if (watchers.isEmpty() && stream != null) {
+            idleSinceNanos = System.nanoTime();
+            if (!isIdleCheckScheduled) {
+                scheduleIdleCheck(CallInvoker.IDLE_STREAM_NANOS);
+            }
+        }
+    }
+
+    private void scheduleIdleCheck(long delayNanos) {
+        isIdleCheckScheduled = true;
+        var unused = calls.transport().schedule(() -> serial.execute(this::checkIdle), delayNanos);
+    }
+
+    private void checkIdle() {
+        isIdleCheckScheduled = false;
+        if (watchers.isEmpty() && stream != null) {
+            long remainingNanos = idleSinceNanos + CallInvoker.IDLE_STREAM_NANOS - System.nanoTime();
+            if (remainingNanos > 0) {
+                scheduleIdleCheck(remainingNanos);
+            } else {
+                stream.cancel();
+            }
+        }
+    }
 
     private void enqueueCreate(Watcher watcher) {
         pendingCreates.add(watcher);
@@ -301,6 +328,7 @@ final class WatchMultiplexer {
     private void terminate(Watcher watcher, EtcdException cause) {
         watchers.remove(watcher);
         watcher.end(cause);
+        closeWhenIdle();
     }
 
     private void terminateAll(EtcdException cause) {
@@ -421,7 +449,7 @@ final class WatchMultiplexer {
 
         @Override
         public void onMessage(StreamCall<WatchRequest, WatchResponse> sourceStream, WatchResponse response) {
-            serial.execute(() -> {
+            serial.executeHereIfIdle(() -> {
                 if (stream == sourceStream && !hasFailed) {
                     receive(sourceStream, response);
                 }
