@@ -206,7 +206,7 @@ class RetryPolicyTest {
                     assertThat(failure.code()).isEqualTo(Code.UNAVAILABLE);
                     assertThat(failure.fate()).isEqualTo(EtcdException.Fate.UNKNOWN);
                 })
-                .hasMessage("channel closed");
+                .hasMessage("Put at 127.0.0.1:1 has failed: channel closed");
     }
 
     @Test

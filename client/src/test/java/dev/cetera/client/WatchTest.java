@@ -91,6 +91,7 @@ class WatchTest {
         var signals = new Semaphore(0);
         var watcher = new Watcher(
                 new WatchMultiplexer(client.invokerFor(channel, CallOptions.DEFAULT)),
+                KeyPrefix.NONE,
                 KEYS,
                 WatchOption.DEFAULTS,
                 () -> {
@@ -125,7 +126,7 @@ class WatchTest {
         scope.closing(channel::shutdownNow);
         var calls = client.invokerFor(
                 ClientInterceptors.intercept(channel, new SecondResponseOomInterceptor()), CallOptions.DEFAULT);
-        new Watcher(new WatchMultiplexer(calls), KEYS, WatchOption.DEFAULTS, () -> {}).start();
+        new Watcher(new WatchMultiplexer(calls), KeyPrefix.NONE, KEYS, WatchOption.DEFAULTS, () -> {}).start();
         var stream = nextStream();
         takeCreateRequest(stream);
         stream.send(createdResponse(0, 10));

@@ -14,6 +14,9 @@ public abstract class CallFuture<T> extends CompletableFuture<T> {
     /// Cancels the in-flight work, if any. Its resulting failure is ignored.
     protected abstract void cancelInFlight();
 
+    /// Lends the thread of a blocked caller to the call until it is done. By default it returns at once.
+    public void workUntilDone() throws InterruptedException {}
+
     /// Returns whether the future is complete or being canceled, so that no more work is needed.
     public final boolean isDoneOrAbandoned() {
         return abandoned || isDone();

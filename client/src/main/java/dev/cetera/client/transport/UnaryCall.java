@@ -33,6 +33,8 @@ final class UnaryCall<Q, A> {
     static final int MAX_ATTEMPTS = 100;
     private static final int MAX_REAUTHENTICATIONS = 3;
     private static final long BACKOFF_MILLIS = 25;
+    private static final Metadata.Key<String> TIMEOUT = Metadata.Key.of("grpc-timeout", Metadata.ASCII_STRING_MARSHALLER);
+    private static final long MAX_TIMEOUT_VALUE = 99_999_999;
 
     private final Transport transport;
     private final MethodDescriptor<Q, A> method;
@@ -40,6 +42,7 @@ final class UnaryCall<Q, A> {
     private final RetryPolicy retryPolicy;
     private final CallSettings settings;
     private final UnaryCallFuture<A, ?> future;
+    private final CallerExecutor callbacks;
     private final long startNanos = System.nanoTime();
     private final AtomicBoolean finished = new AtomicBoolean();
     private final Runnable attemptTask = this::attempt;
@@ -88,6 +91,11 @@ final class UnaryCall<Q, A> {
         this.retryPolicy = retryPolicy;
         this.settings = settings;
         this.future = future;
+        this.callbacks = new CallerExecutor(transport.executor());
+    }
+
+    CallerExecutor callbacks() {
+        return callbacks;
     }
 
     void start() {
@@ -195,13 +203,13 @@ final class UnaryCall<Q, A> {
         sentNanos = System.nanoTime();
         var tracer = new HeadersTracer();
         var options = target.options()
-                .withExecutor(settings.isInline() ? MoreExecutors.directExecutor() : transport.executor())
+                .withExecutor(settings.isInline() ? MoreExecutors.directExecutor() : callbacks)
                 .withMaxInboundMessageSize(transport.config().maxReceiveBytes())
                 .withStreamTracerFactory(tracer);
         var timeout = settings.timeout();
         if (timeout != null) {
-            long remainingNanos = timeout.toNanos() - (sentNanos - startNanos);
-            options = options.withDeadlineAfter(remainingNanos, TimeUnit.NANOSECONDS);
+            // gRPC's own deadline would arm a second timer, which wakes an event loop.
+            headers.put(TIMEOUT, timeoutText(timeout.toNanos() - (sentNanos - startNanos)));
         }
         target.onCallStart(attemptTask);
         var listener = new ResponseListener(target, tracer);
@@ -234,6 +242,16 @@ final class UnaryCall<Q, A> {
         } else if (transport.monitor().canFailOver(settings)) {
             listener.registerWithMonitor(newCall);
         }
+    }
+
+    /// Formats a timeout in gRPC's eight digits, rounded up.
+    static String timeoutText(long nanos) {
+        long value = Math.max(1, nanos);
+        int unit = 0;
+        for (; value > MAX_TIMEOUT_VALUE; unit++) {
+            value = (value - 1) / (unit < 3 ? 1000 : 60) + 1;
+        }
+        return value + "numSMH".substring(unit, unit + 1);
     }
 
     /// Handles the end of one attempt.

@@ -20,6 +20,14 @@ final class UnaryCallFuture<A, R> extends CallFuture<R> {
         newCall.start();
     }
 
+    @Override
+    public void workUntilDone() throws InterruptedException {
+        var currentCall = call;
+        if (currentCall != null && !isDone()) {
+            currentCall.callbacks().runUntil(this);
+        }
+    }
+
     void onResponse(A message, long sentNanos) {
         try {
             succeed(mapper.map(message, sentNanos));
