@@ -153,6 +153,7 @@ final class ModelKeyspace {
             case CREATE -> Long.compare(kv.getCreateRevision(), compare.getCreateRevision());
             case MOD -> Long.compare(kv.getModRevision(), compare.getModRevision());
             case LEASE -> Long.compare(kv.getLease(), compare.getLease());
+            case VALUE -> ByteString.unsignedLexicographicalComparator().compare(kv.getValue(), compare.getValue());
             default -> throw new UnsupportedOperationException(compare.toString());
         };
         return switch (compare.getResult()) {

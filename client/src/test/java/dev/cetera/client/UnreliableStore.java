@@ -45,9 +45,11 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// A store with history and leases, behind a network that delays, reorders and drops its responses. Guarded by its own
 /// lock.
@@ -68,6 +70,11 @@ public final class UnreliableStore implements AutoCloseable {
 
     /// While false, renewals get no response, so no client notices a restore through them.
     public volatile boolean servesRenewals = true;
+
+    /// The response to each unary call, which is then not executed; null to execute it.
+    volatile @Nullable Refusal refusal;
+
+    private final AtomicInteger openStreams = new AtomicInteger();
 
     /// Runs the lease grants.
     volatile Executor grantExecutor = Runnable::run;
@@ -193,6 +200,15 @@ public final class UnreliableStore implements AutoCloseable {
         return watchers.size();
     }
 
+    /// Returns the number of streams that their clients have not canceled.
+    int openStreamCount() {
+        return openStreams.get();
+    }
+
+    synchronized int leaseCount() {
+        return leases.size();
+    }
+
     public synchronized boolean hasLease(long id) {
         var term = leases.get(id);
         return term != null && !term.isOver();
@@ -216,6 +232,11 @@ public final class UnreliableStore implements AutoCloseable {
 
     private synchronized <A> void respond(StreamObserver<A> observer, Supplier<A> handler) {
         if (timer.isShutdown()) {
+            return;
+        }
+        var error = refusal;
+        if (error != null) {
+            observer.onError(error.status().asRuntimeException());
             return;
         }
         try {
@@ -277,6 +298,7 @@ public final class UnreliableStore implements AutoCloseable {
         <Q> StreamObserver<Q> serve(Consumer<Q> handler) {
             synchronized (UnreliableStore.this) {
                 streams.add(this);
+                openStreams.incrementAndGet();
             }
             return new StreamObserver<>() {
                 @Override
@@ -289,7 +311,9 @@ public final class UnreliableStore implements AutoCloseable {
                 }
 
                 @Override
-                public void onError(Throwable error) {}
+                public void onError(Throwable error) {
+                    openStreams.decrementAndGet();
+                }
 
                 @Override
                 public void onCompleted() {}
