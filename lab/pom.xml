@@ -63,6 +63,13 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>dev.cetera</groupId>
+      <artifactId>cetera-client</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>
     </dependency>

@@ -11,7 +11,10 @@ import dev.cetera.client.Compare;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.Key;
 import dev.cetera.client.KeyRange;
+import dev.cetera.client.KeyValue;
+import dev.cetera.client.Lease;
 import dev.cetera.client.Op;
+import dev.cetera.client.PutOption;
 import dev.cetera.client.Txn;
 import dev.cetera.client.Value;
 import dev.cetera.client.concurrency.Barrier;
@@ -80,6 +83,35 @@ class RecipesTest extends SharedMemberFixture {
         });
         assertThat(kv.get("a").first().orElseThrow().value().string()).isEqualTo("9");
         assertThat(kv.get("b").first().orElseThrow().value().string()).isEqualTo("1");
+    }
+
+    @Test
+    void servicesOfANamespacedClientStayBelowItsPrefix() throws Exception {
+        try (var team = client.namespaced("team/");
+                var session = Session.open(team, TTL)) {
+            var locked = team.lock().lock(Key.of("m"), session.leaseId()).key();
+            var leader = team.election()
+                    .campaign(Key.of("e"), session.leaseId(), Value.of("first"))
+                    .leader();
+            team.election().proclaim(leader, Value.of("second"));
+            client.kv().put(Key.of("outside"), Value.EMPTY, PutOption.DEFAULTS.withLease(session.leaseId()));
+            var observed = new CompletableFuture<KeyValue>();
+            scope.closing(team.election().observe(Key.of("e"), response -> observed.complete(response.leader())));
+
+            var stored = team.kv().get(leader.key()).first().orElseThrow();
+            assertThat(stored.value()).isEqualTo(Value.of("second"));
+            assertThat(observed).succeedsWithin(TIMEOUT).isEqualTo(stored);
+            assertThat(team.election().leader(leader.name()).leader()).isEqualTo(stored);
+            assertThat(team.lease()
+                            .timeToLive(session.leaseId(), Lease.Keys.LISTED)
+                            .keys())
+                    .containsExactlyInAnyOrder(locked, leader.key());
+            assertThat(client.kv().get(KeyRange.prefix("team/")).count()).isEqualTo(2);
+
+            team.lock().unlock(locked);
+            team.election().resign(leader);
+            assertThat(client.kv().get(KeyRange.prefix("team/")).count()).isZero();
+        }
     }
 
     @Test

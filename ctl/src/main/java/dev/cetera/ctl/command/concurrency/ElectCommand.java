@@ -65,11 +65,9 @@ public final class ElectCommand {
                     .setKey(ByteString.copyFrom(leadership.key().buffer()))
                     .build();
             session.print(KeyPrinter.range(session.awaitIdempotent(KVGrpc.getRangeMethod(), request)));
-            try (var monitor = new LossMonitor(leaseSession, leadership.key())) {
-                switch (InterruptibleWait.untilSignalOr(monitor.lost())) {
-                    case SIGNAL -> leadership.resign();
-                    case COMPLETED -> throw new CommandException(ExitCode.ERROR, "elect: session expired");
-                }
+            switch (InterruptibleWait.untilSignalOr(leadership.lost())) {
+                case SIGNAL -> leadership.resign();
+                case COMPLETED -> throw new CommandException(ExitCode.ERROR, "elect: session expired");
             }
         }
     }

@@ -42,13 +42,13 @@ public final class LockCommand {
                         () -> dev.cetera.client.concurrency.Session.open(session.client(), ttl))) {
             var lock = InterruptibleWait.interruptibly(
                     () -> new Mutex(leaseSession, Session.key(arguments.getFirst())).lock());
-            try (var monitor = new LossMonitor(leaseSession, lock.key())) {
-                if (arguments.size() > 1) {
-                    var guard = new GuardedCommand(leaseSession, ttl, monitor.lost());
-                    exec(session, lock, guard, arguments.subList(1, arguments.size()));
-                } else {
-                    hold(session, lock, monitor);
-                }
+            if (arguments.size() > 1) {
+                var lost = lock.lost()
+                        .thenApply(cause ->
+                                leaseSession.isAlive() ? "the key " + lock.key().string() + " is gone" : cause.text());
+                exec(session, lock, new GuardedCommand(leaseSession, ttl, lost), arguments.subList(1, arguments.size()));
+            } else {
+                hold(session, lock);
             }
         } catch (EtcdException e) {
             throw new CommandException(ExitCode.ERROR, RpcException.goMessage(e));
@@ -70,7 +70,7 @@ public final class LockCommand {
         }
     }
 
-    private static void hold(Session session, Mutex.Held lock, LossMonitor monitor)
+    private static void hold(Session session, Mutex.Held lock)
             throws CommandException, IOException {
         var request = RangeRequest.newBuilder()
                 .setKey(com.google.protobuf.ByteString.copyFrom(lock.key().buffer()))
@@ -80,7 +80,7 @@ public final class LockCommand {
             throw new CommandException(ExitCode.ERROR, "lock lost on init");
         }
         session.print(KeyPrinter.range(response));
-        switch (InterruptibleWait.untilSignalOr(monitor.lost())) {
+        switch (InterruptibleWait.untilSignalOr(lock.lost())) {
             case SIGNAL -> lock.unlock();
             case COMPLETED -> throw new CommandException(ExitCode.ERROR, "session expired");
         }

@@ -7,6 +7,8 @@ import static dev.cetera.lab.interop.recipes.Contest.assertEnds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.client.KeyValue;
+import dev.cetera.client.Value;
+import dev.cetera.client.concurrency.Coordinator;
 import dev.cetera.client.concurrency.Election;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Processes;
@@ -16,6 +18,7 @@ import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Seeds;
 import dev.cetera.testkit.TestScope;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -120,6 +123,61 @@ class GoRecipesInteropTest {
                 1,
                 seed -> compareMixes(
                         contest -> new LockSchedule(contest, seed).run(List.of(operations.split(" ")), true)));
+    }
+
+    /// Runs a schedule with Go's actors and a coordinator, at etcd and at Cetera.
+    private void withCoordinator(CoordinatorSchedule schedule) throws Exception {
+        for (var member : List.of(etcd, cetera)) {
+            try (var contest = new Contest(member, recipes(member, true), recipes(member, true));
+                    var coordinator = Coordinator.of(contest.client)) {
+                schedule.run(contest, coordinator);
+            }
+        }
+    }
+
+    private interface CoordinatorSchedule {
+        void run(Contest contest, Coordinator coordinator) throws Exception;
+    }
+
+    @Test
+    void goSharesALockAndASemaphoreWithACoordinator() throws Exception {
+        withCoordinator((contest, coordinator) -> {
+            var lock = coordinator.lock(OBJECT);
+            var semaphore = coordinator.semaphore(OBJECT, 3);
+            lock.lock();
+            var waiter = contest.join(0, "lock", "");
+            assertBlocks(waiter.result());
+            lock.unlock();
+            assertEnds(waiter.result());
+            assertThat(lock.tryLock()).isFalse();
+            assertThat(semaphore.tryAcquire(Duration.ZERO)).isEmpty();
+            contest.run(0, "release", "");
+            try (var _ = semaphore.acquire();
+                    var _ = semaphore.acquire()) {
+                waiter = contest.join(1, "lock", "");
+                assertBlocks(waiter.result());
+            }
+            assertEnds(waiter.result());
+        });
+    }
+
+    @Test
+    void goSharesAnElectionWithALatch() throws Exception {
+        withCoordinator((contest, coordinator) -> {
+            contest.run(0, "campaign", "go");
+            var latch = coordinator.leader(OBJECT, Value.of("java"));
+            contest.awaitKeys(2);
+            assertThat(latch.await(Duration.ofMillis(200))).isFalse();
+            var standby = contest.join(1, "campaign", "go again");
+            contest.run(0, "release", "");
+            assertThat(latch.await(TIMEOUT)).isTrue();
+            assertBlocks(standby.result());
+            latch.resign();
+            assertEnds(standby.result());
+            assertThat(latch.isLeader()).isFalse();
+            contest.run(1, "release", "");
+            assertThat(latch.await(TIMEOUT)).isTrue();
+        });
     }
 
     @Test
