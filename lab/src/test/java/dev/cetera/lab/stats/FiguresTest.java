@@ -32,6 +32,18 @@ class FiguresTest {
     }
 
     @Test
+    void oneFigureCanHaveMeansInstead() {
+        figures.useMean(RATE);
+        for (var figure : List.of(RATE, MEMORY)) {
+            add(figure, "a", 600);
+            add(figure, "b", 100, 700, 100);
+        }
+
+        assertThat(figures.table())
+                .contains("| rate | 600 | 300 (100 to 700) | 2.0 |", "| memory | 600 | 100 (100 to 700) | 6.0 |");
+    }
+
+    @Test
     void thereIsNoRatioWithoutTwoPositiveValues() {
         add(RATE, "a", 1.5);
         add(MEMORY, "a", 1.5);
