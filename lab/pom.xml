@@ -13,6 +13,9 @@
   <description>Verification and benchmarks: the simulator, the load generator and interoperability tests.</description>
   <properties>
     <cetera.test.jit>${cetera.test.c2}</cetera.test.jit>
+    <!-- As in reference/curator/pom.xml. -->
+    <curator.version>5.9.0</curator.version>
+    <zookeeper.version>3.10.0</zookeeper.version>
     <!-- Not published. -->
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
@@ -78,6 +81,52 @@
       <groupId>dev.cetera</groupId>
       <artifactId>cetera-testkit</artifactId>
       <version>${project.version}</version>
+    </dependency>
+    <!-- Only to compile `CuratorConnection`, and without their libraries. It runs on the class path of
+         reference/curator/pom.xml. -->
+    <dependency>
+      <groupId>org.apache.curator</groupId>
+      <artifactId>curator-recipes</artifactId>
+      <version>${curator.version}</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>org.apache.zookeeper</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>com.google.guava</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.slf4j</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.zookeeper</groupId>
+      <artifactId>zookeeper</artifactId>
+      <version>${zookeeper.version}</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.zookeeper</groupId>
+      <artifactId>zookeeper-jute</artifactId>
+      <version>${zookeeper.version}</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <!-- Drives the console in the system's Chromium. Without selenium-manager it cannot download a browser. -->
     <dependency>

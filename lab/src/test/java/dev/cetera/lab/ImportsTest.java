@@ -18,35 +18,35 @@ import org.junit.jupiter.api.Test;
 class ImportsTest {
     /// Every package of the main sources. A package may import only those that come before it.
     private static final List<String> ORDER = List.of("""
-            testkit api text x509 endpoint prometheus golang paths signal version ca crypto raft
-            disk bolt raftpb wal snap
-            heap scan schema index index.load mvcc watch lease auth entry v2 cluster recovery apply
-            client.call client.transport client.raw
-            client client.concurrency client.namespace client.leasing client.mirror client.naming
-            client.ordering junit spring
-            console.value console.service console
-            ctl.print ctl.line ctl.rpc ctl.check ctl.snapshot
-            ctl.backup.store ctl.backup ctl.backup.archive ctl.backup.record ctl.backup.revert
-            ctl.migrate ctl.session ctl.past ctl.transfer ctl.doctor ctl.health ctl.systemd
-            ctl.command.auth ctl.command.cluster ctl.command.concurrency ctl.command.kv ctl.command.service
-            ctl.command.storage ctl.command.transfer
-            ctl.command ctl.v2 ctl
-            config logs metrics tls token loop memory
-            node node.spi node.certificate node.bootstrap node.join node.snapshot node.failover node.raft node.apply node.lease
-            node.release node.integrity node.task node.engine node.autopilot
-            node.request node.runtime
-            rpc rpc.interceptor rpc.call rpc.service rpc.watch rpc.concurrency
-            usage limits audit tracing
-            net http http.ops http.json http.v2 http2 listener discovery
-            peer.codec peer.client peer.api peer.rafthttp
-            proxy.tcp proxy.grpc.call proxy.grpc.watch proxy.grpc proxy.v2
-            embed training launcher
-            lab.history lab.model lab.check lab.workload lab.proxy lab.cluster
-            lab.sim.event lab.sim.reference lab.sim.rpc lab.sim.host lab.sim.network lab.sim.client lab.sim.invariant
-            lab.sim lab.sim.autopilot lab.sim.readiness lab.sim.wipe lab.sim.runner
-            lab.fuzz lab.stats lab.clientbench lab.load
-            lab.kubernetes lab.campaign lab.compare lab.failover lab.micro lab.differential lab
-            """.strip().split("\\s+", -1));
+        testkit api text x509 endpoint prometheus golang paths signal version ca crypto raft
+        disk bolt raftpb wal snap
+        heap scan schema index index.load mvcc watch lease auth entry v2 cluster recovery apply
+        client.call client.transport client.raw
+        client client.concurrency client.namespace client.leasing client.mirror client.naming
+        client.ordering junit spring
+        console.value console.service console
+        ctl.print ctl.line ctl.rpc ctl.check ctl.snapshot
+        ctl.backup.store ctl.backup ctl.backup.archive ctl.backup.record ctl.backup.revert
+        ctl.migrate ctl.session ctl.past ctl.transfer ctl.doctor ctl.health ctl.systemd
+        ctl.command.auth ctl.command.cluster ctl.command.concurrency ctl.command.kv ctl.command.service
+        ctl.command.storage ctl.command.transfer
+        ctl.command ctl.v2 ctl
+        config logs metrics tls token loop memory
+        node node.spi node.certificate node.bootstrap node.join node.snapshot node.failover node.raft node.apply node.lease
+        node.release node.integrity node.task node.engine node.autopilot
+        node.request node.runtime
+        rpc rpc.interceptor rpc.call rpc.service rpc.watch rpc.concurrency
+        usage limits audit tracing
+        net http http.ops http.json http.v2 http2 listener discovery
+        peer.codec peer.client peer.api peer.rafthttp
+        proxy.tcp proxy.grpc.call proxy.grpc.watch proxy.grpc proxy.v2
+        embed training launcher
+        lab.history lab.model lab.check lab.workload lab.proxy lab.cluster
+        lab.sim.event lab.sim.reference lab.sim.rpc lab.sim.host lab.sim.network lab.sim.client lab.sim.invariant
+        lab.sim lab.sim.autopilot lab.sim.readiness lab.sim.wipe lab.sim.runner
+        lab.fuzz lab.stats lab.clientbench lab.load lab.recipes
+        lab.kubernetes lab.campaign lab.compare lab.failover lab.micro lab.differential lab
+        """.strip().split("\\s+", -1));
 
     /// Imports that the order would allow, but that would join parts which are meant to be independent: a pattern
     /// of importing packages, and a pattern of the packages that they must not import.

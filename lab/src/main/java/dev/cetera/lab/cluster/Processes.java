@@ -37,7 +37,11 @@ public final class Processes implements AutoCloseable {
     }
 
     private Redirect log(String name) {
-        return Redirect.appendTo(directory.resolve(name + ".log").toFile());
+        return Redirect.appendTo(logFile(name).toFile());
+    }
+
+    public Path logFile(String name) {
+        return directory.resolve(name + ".log");
     }
 
     public static void awaitListening(String name, int port) {

@@ -47,6 +47,19 @@ public record Program(String name, List<String> command, Map<String, String> env
         return new Program(name, List.of(ReferencePrograms.path(name, "etcd").toString()), Map.of());
     }
 
+    /// Returns a Java program that runs on the lab's JDK, with a heap of 1 GiB and no tuning.
+    public static Program java(String classPath, String mainClass) {
+        var command = List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xmx1g",
+                "--enable-native-access=ALL-UNNAMED",
+                "--sun-misc-unsafe-memory-access=allow",
+                "-cp",
+                classPath,
+                mainClass);
+        return new Program(mainClass, command, Map.of());
+    }
+
     /// Resolves "cetera", "etcd", a release such as "etcd-3.6", or the path of a program that accepts etcd's flags.
     public static Program named(String name) {
         return switch (name) {

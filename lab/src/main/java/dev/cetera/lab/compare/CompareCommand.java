@@ -3,7 +3,6 @@ package dev.cetera.lab.compare;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.load.ServerOptions;
-import dev.cetera.lab.stats.Curves;
 import dev.cetera.lab.stats.Figures;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,9 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,9 +32,11 @@ import picocli.CommandLine.Spec;
         name = "compare",
         sortOptions = false,
         usageHelpWidth = 110,
-        description = "Measures the steady state, startup, puts and gets, a delayed network,"
-                + " Kubernetes, the command line and bulk jobs, with load from"
-                + " etcd's Go client. Prints medians and ranges as a Markdown table.",
+        description = {
+            "Measures the steady state, startup, puts and gets, a delayed network, Kubernetes, the command line and"
+                    + " bulk jobs, with load from etcd's Go client. Prints medians and ranges as a Markdown table.",
+            "The suite recipes compares Cetera's Java client with Curator on ZooKeeper. Its table has means."
+        },
         mixinStandardHelpOptions = true)
 public final class CompareCommand implements Callable<Integer> {
     private static final Duration ROUND_TRIP = Duration.ofMillis(20);
@@ -76,6 +78,9 @@ public final class CompareCommand implements Callable<Integer> {
     @Option(names = "--plot", paramLabel = "FILE.svg", description = "Also plot the CPU time per request to this file.")
     private @Nullable Path plot;
 
+    @Mixin
+    private RecipesOptions recipesOptions = new RecipesOptions();
+
     public CompareCommand() {
         this(new ServerOptions());
     }
@@ -93,6 +98,7 @@ public final class CompareCommand implements Callable<Integer> {
         if (!(scale > 0)) {
             throw new ParameterException(commandLine, "--scale " + scale + ": expected more than 0");
         }
+        recipesOptions.validate(commandLine);
         var servers = new ArrayList<>(serverOptions.programs());
         if (baseline != null) {
             if (!Files.isRegularFile(baseline) || !Files.isExecutable(baseline)) {
@@ -105,9 +111,15 @@ public final class CompareCommand implements Callable<Integer> {
                 .map(program -> program.withEnvironment(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "latest")))
                 .toList();
         var names = programs.stream().map(Program::name).toList();
-        var results =
-                new Results(new Figures(names), new Curves(names), commandLine.getErr(), new ConcurrentHashMap<>());
+        var results = new Results(names, commandLine.getErr());
+        var recipes = new Results(
+                Stream.concat(names.stream(), Stream.of(RecipesSuite.CURATOR)).toList(), commandLine.getErr());
         for (var suite : suites.isEmpty() ? Suite.all() : suites) {
+            if (suite == Suite.RECIPES) {
+                // With the default release, as users start them.
+                new RecipesSuite(serverOptions, recipesOptions, rounds, scale, recipes).measure(servers);
+                continue;
+            }
             for (int round = 0; round < rounds; round++) {
                 var order = new ArrayList<>(programs);
                 // In COMPILED, the first server determines the load of etcd.
@@ -115,7 +127,10 @@ public final class CompareCommand implements Callable<Integer> {
                 runRound(suite, order, results);
             }
         }
-        commandLine.getOut().print(results.figures().table());
+        var tables = Stream.of(results.figures(), recipes.figures())
+                .filter(figures -> !figures.isEmpty())
+                .map(Figures::table);
+        commandLine.getOut().print(tables.collect(Collectors.joining("\n")));
         commandLine.getOut().flush();
         if (plot != null) {
             Files.writeString(plot, results.curves().svg());
@@ -155,7 +170,8 @@ public final class CompareCommand implements Callable<Integer> {
     private void run(Suite suite, Program program, Results results) throws IOException, InterruptedException {
         ServerOptions.ClusterAction measurement = cluster -> {
             double startSeconds = start(cluster, suite.isUpgrade() ? Program.named(from) : program);
-            suite.measurement.measure(new Run(suite.title, program, cluster, startSeconds, scale, results));
+            Objects.requireNonNull(suite.measurement)
+                    .measure(new Run(suite.title, program, cluster, startSeconds, scale, results));
         };
         switch (suite.links) {
             case PLAINTEXT -> serverOptions.withNewCluster(suite.members, measurement);

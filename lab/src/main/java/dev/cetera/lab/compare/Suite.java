@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /// A kind of cluster and the measurements that are taken on it.
 enum Suite {
@@ -22,7 +23,8 @@ enum Suite {
     APISERVER("kube-apiserver, TLS", 1, Links.MUTUAL_TLS, ApiServerSuite::measure),
     HEALTH_TLS("Command line, TLS", 1, Links.MUTUAL_TLS, CommandLineSuite::measure),
     BULK("200,000 keys", 1, Links.PLAINTEXT, BulkSuite::measure),
-    MAINTENANCE("200,000 keys written twice, TLS", 1, Links.MUTUAL_TLS, MaintenanceSuite::measure);
+    MAINTENANCE("200,000 keys written twice, TLS", 1, Links.MUTUAL_TLS, MaintenanceSuite::measure),
+    RECIPES("Recipes", 3, Links.PLAINTEXT, null);
 
     enum Links {
         PLAINTEXT,
@@ -39,10 +41,11 @@ enum Suite {
     final int members;
     final Links links;
 
+    /// Null for [#RECIPES], whose rounds share their clusters. See [RecipesSuite].
     @SuppressWarnings("ImmutableEnumChecker") // references to static methods
-    final Measurement measurement;
+    final @Nullable Measurement measurement;
 
-    Suite(String title, int members, Links links, Measurement measurement) {
+    Suite(String title, int members, Links links, @Nullable Measurement measurement) {
         this.title = title;
         this.members = members;
         this.links = links;

@@ -1,4 +1,4 @@
-/// `bin/lab compare`: the measurements of docs/performance.md, with load from Go programs. Start at [CompareCommand].
+/// `bin/lab compare`: the measurements of docs/performance.md. Start at [CompareCommand].
 @NullMarked
 package dev.cetera.lab.compare;
 
