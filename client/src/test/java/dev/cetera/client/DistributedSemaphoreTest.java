@@ -8,6 +8,7 @@ import dev.cetera.client.concurrency.Session;
 import dev.cetera.testkit.Seeds;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -47,7 +48,7 @@ class DistributedSemaphoreTest extends CoordinatorFixture {
         });
     }
 
-    private static int holders(ArrayList<Caller> queue) {
+    private static int holders(List<Caller> queue) {
         int count = 0;
         for (int room = Integer.MAX_VALUE; count < queue.size(); count++) {
             room = Math.min(room, queue.get(count).limit());

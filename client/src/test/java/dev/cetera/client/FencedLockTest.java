@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /// The reentrant lock, and what it costs.
+@SuppressWarnings("LockNotBeforeTry") // a failed test discards its store
 class FencedLockTest extends CoordinatorFixture {
     private static final String LOST = ClientException.Reason.LOCK_LOST.text();
 

@@ -47,7 +47,7 @@ final class Candidate {
                         .grant(pool.ttl()));
         // Not canceled with the campaign, so that its lease can be revoked.
         elected.then(grant.copy(), this::create, failure -> {
-            var unusedRevocation = grant.thenAccept(late -> pool.revoke(late.id()));
+            var unusedRevocation = grant.thenCompose(late -> pool.revoke(late.id()));
             elected.fail(failure);
         });
         return elected;

@@ -71,7 +71,10 @@ public final class LeaderLatch implements AutoCloseable {
     private final ReadOnlyFuture<EtcdException> ended = new ReadOnlyFuture<>();
 
     /// Completes when the latch has closed or ended, and its listener has been revoked.
-    private final CompletableFuture<CompletableFuture<?>> stopped = new CompletableFuture<>();
+    private final CompletableFuture<@Nullable Void> stopped = new CompletableFuture<>();
+
+    /// The removal of the key that was last given up.
+    private volatile CompletableFuture<?> removal = CompletableFuture.allOf();
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
@@ -89,8 +92,8 @@ public final class LeaderLatch implements AutoCloseable {
     private static final class Campaign {
         final Candidate candidate;
 
-        /// Completes when the listener has been revoked, with the removal of the key.
-        final CompletableFuture<CompletableFuture<?>> left = new CompletableFuture<>();
+        /// Completes when the listener has been revoked, and the removal of the key has begun.
+        final CompletableFuture<@Nullable Void> left = new CompletableFuture<>();
 
         /// Set once the key has been first.
         volatile Election.@Nullable Leadership leadership;
@@ -165,7 +168,7 @@ public final class LeaderLatch implements AutoCloseable {
         awaitLeaving(beginClose());
     }
 
-    CompletableFuture<CompletableFuture<?>> beginClose() {
+    CompletableFuture<?> beginClose() {
         closed = true;
         wakeWaiters();
         signal();
@@ -176,9 +179,14 @@ public final class LeaderLatch implements AutoCloseable {
         return stopped;
     }
 
-    private void awaitLeaving(CompletableFuture<CompletableFuture<?>> leaving) {
+    private void awaitLeaving(CompletableFuture<?> revoked) {
+        if (isCallback()) {
+            return;
+        }
         var ttl = acquisitions.pool().ttl();
-        if (!isCallback() && !Waits.awaitRelease(leaving.thenCompose(removal -> removal), ttl) && !leaving.isDone()) {
+        if (Waits.awaitRelease(revoked, ttl)) {
+            var unused = Waits.awaitRelease(removal, ttl);
+        } else {
             LOG.log(System.Logger.Level.WARNING, "the leader of " + name + " keeps its key until its work has stopped");
         }
     }
@@ -224,11 +232,12 @@ public final class LeaderLatch implements AutoCloseable {
             }
             if (state == Session.State.LOST) {
                 campaign = null;
-                current.left.complete(current.candidate.leave());
+                removal = current.candidate.leave();
+                current.left.complete(null);
             }
         }
         if (campaign == null && closed) {
-            stopped.complete(current == null ? CompletableFuture.allOf() : current.left.join());
+            stopped.complete(null);
         } else if (campaign == null) {
             beginCampaign();
         }

@@ -170,6 +170,7 @@ final class LeasePool {
         });
     }
 
+    @SuppressWarnings("UndefinedEquals") // compares by identity
     private void track(CompletableFuture<?> work) {
         pending.add(work);
         var unused = work.whenComplete((result, failure) -> pending.remove(work));

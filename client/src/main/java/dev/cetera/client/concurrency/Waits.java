@@ -40,7 +40,7 @@ final class Waits {
         }
     }
 
-    /// @throws CanceledException after an interrupt
+    /// Sleeps, or throws a [CanceledException] after an interrupt.
     static void sleep(Duration duration) {
         var unused = await(new CompletableFuture<>(), duration);
     }

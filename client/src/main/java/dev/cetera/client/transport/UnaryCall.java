@@ -46,7 +46,7 @@ final class UnaryCall<Q, A> {
     private final long startNanos = System.nanoTime();
     private final AtomicBoolean finished = new AtomicBoolean();
     private final Runnable attemptTask = this::attempt;
-    private final Runnable closeTask = () -> fail(Failures.CLOSED);
+    private final Runnable closeTask = this::close;
 
     /// The current attempt, or null. An attempt that has ended must not be canceled, because the event loop of a
     /// closed client rejects tasks.
@@ -110,6 +110,10 @@ final class UnaryCall<Q, A> {
 
     void cancel() {
         fail(Failures.canceled(false));
+    }
+
+    private void close() {
+        fail(Failures.CLOSED);
     }
 
     private void attempt() {

@@ -30,7 +30,7 @@ class CoordinatorHistoryTest {
         var threads = Executors.newCachedThreadPool();
         var tests = Stream.of(Restore.values())
                 .map(kind -> {
-                    var result = threads.submit(() -> Seeds.forEach(1, seed -> run(seed * 31 + kind.ordinal(), kind)));
+                    var result = threads.submit(() -> Seeds.forEach(1, seed -> run(seed * 31 + kind.name().hashCode(), kind)));
                     return DynamicTest.dynamicTest(kind.name(), result::get);
                 })
                 .toList();

@@ -193,7 +193,7 @@ public final class CoordinatorWorkload implements AutoCloseable {
         holdersToPause.set(2);
     }
 
-    /// @param restore restores the store, and returns the counter's value there
+    /// Runs a restore, which returns the counter's value there
     public void restore(LongSupplier restore) {
         era.incrementAndGet();
         restoredCount = restore.getAsLong();

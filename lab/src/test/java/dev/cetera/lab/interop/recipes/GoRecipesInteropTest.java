@@ -140,6 +140,7 @@ class GoRecipesInteropTest {
     }
 
     @Test
+    @SuppressWarnings("LockNotBeforeTry") // a failed schedule closes its coordinator
     void goSharesALockAndASemaphoreWithACoordinator() throws Exception {
         withCoordinator((contest, coordinator) -> {
             var lock = coordinator.lock(OBJECT);
