@@ -9,6 +9,7 @@ import dev.cetera.client.Lease;
 import dev.cetera.client.RefusedException;
 import dev.cetera.client.Value;
 import dev.cetera.client.transport.ChainedFuture;
+import dev.cetera.client.transport.LeaderHint;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -40,11 +41,7 @@ final class Candidate {
         var pool = session.pool();
         var grant = pool.takeSpare()
                 .map(CompletableFuture::completedFuture)
-                .orElseGet(() -> session.client()
-                        .lease()
-                        .within(LeasePool.REQUEST_TIMEOUT)
-                        .async()
-                        .grant(pool.ttl()));
+                .orElseGet(pool::grant);
         // Not canceled with the campaign, so that its lease can be revoked.
         elected.then(grant.copy(), this::create, failure -> {
             var unusedRevocation = grant.thenCompose(late -> pool.revoke(late.id()));
@@ -106,7 +103,7 @@ final class Candidate {
         }
         long resumptions = key.resumptions();
         elected.then(
-                kv().async().get(key.queueRead()),
+                LeaderHint.repeatable(() -> kv().async().get(key.queueRead())),
                 read -> {
                     if (key.isTurn(read, read.header().revision())) {
                         key.onTurn(read, resumptions);

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.client.Client;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.Lease.GrantResponse;
+import dev.cetera.client.transport.LeaderHint;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -77,9 +78,13 @@ final class LeasePool {
         }
         stale.forEach(this::discard);
         for (int i = 0; i < grants; i++) {
-            track(client.lease().within(REQUEST_TIMEOUT).async().grant(ttl).handle(this::onGranted));
+            track(grant().handle(this::onGranted));
         }
         return Optional.ofNullable(spare);
+    }
+
+    CompletableFuture<GrantResponse> grant() {
+        return LeaderHint.repeatable(() -> client.lease().within(REQUEST_TIMEOUT).async().grant(ttl));
     }
 
     /// Returns how many other leases were needed within half of a spare's life.
@@ -159,7 +164,8 @@ final class LeasePool {
     }
 
     private void revoke(long id, long startNanos, CompletableFuture<@Nullable Void> done) {
-        var unused = client.lease().within(REQUEST_TIMEOUT).async().revoke(id).whenComplete((response, failure) -> {
+        var revocation = LeaderHint.repeatable(() -> client.lease().within(REQUEST_TIMEOUT).async().revoke(id));
+        var unused = revocation.whenComplete((response, failure) -> {
             if (failure instanceof EtcdException cause
                     && cause.mayPass()
                     && System.nanoTime() - startNanos < Waits.nanos(ttl)) {

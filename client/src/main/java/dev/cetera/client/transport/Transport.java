@@ -39,6 +39,7 @@ public final class Transport {
     private final ChannelFactory channelFactory;
     private final Balancer balancer;
     private final LeaderMonitor monitor;
+    private final LeaderHint leaderHint;
     private final AuthTokenCache tokens;
     /// Endpoints outside the balancer, used only by calls that name them.
     private final ConcurrentHashMap<String, Endpoint> namedEndpoints;
@@ -74,6 +75,7 @@ public final class Transport {
         this.channelFactory = new ChannelFactory(transportConfig, spool);
         this.balancer = new Balancer(this::newEndpoint, transportConfig.executor());
         this.monitor = new LeaderMonitor(this, balancer);
+        this.leaderHint = new LeaderHint(this);
         this.tokens = new AuthTokenCache(this::loginInRootContext, transportConfig.executor());
         this.namedEndpoints = new ConcurrentHashMap<>();
         this.parent = null;
@@ -85,6 +87,7 @@ public final class Transport {
         this.channelFactory = parent.channelFactory;
         this.balancer = parent.balancer;
         this.monitor = parent.monitor;
+        this.leaderHint = parent.leaderHint;
         this.tokens = parent.tokens;
         this.namedEndpoints = parent.namedEndpoints;
         this.parent = parent;
@@ -415,6 +418,10 @@ public final class Transport {
 
     LeaderMonitor monitor() {
         return monitor;
+    }
+
+    LeaderHint leaderHint() {
+        return leaderHint;
     }
 
     AuthTokenCache tokens() {

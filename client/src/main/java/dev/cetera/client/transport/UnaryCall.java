@@ -43,6 +43,7 @@ final class UnaryCall<Q, A> {
     private final CallSettings settings;
     private final UnaryCallFuture<A, ?> future;
     private final CallerExecutor callbacks;
+    private final boolean mayGoToLeader = LeaderHint.takeRepeatable();
     private final long startNanos = System.nanoTime();
     private final AtomicBoolean finished = new AtomicBoolean();
     private final Runnable attemptTask = this::attempt;
@@ -124,7 +125,8 @@ final class UnaryCall<Q, A> {
             fail(Failures.CLOSED);
             return;
         }
-        var target = transport.pick(settings.endpoint(), endpoint);
+        var hinted = mayGoToLeader && endpoint == null ? transport.leaderHint().pick() : null;
+        var target = hinted != null ? hinted : transport.pick(settings.endpoint(), endpoint);
         if (target == null) {
             transport.balancer().whenReady(attemptTask, () -> transport.pick(settings.endpoint(), null) != null);
             return;

@@ -2,6 +2,7 @@ package dev.cetera.lab.client;
 
 import dev.cetera.client.Client;
 import dev.cetera.client.KeyRange;
+import dev.cetera.client.concurrency.Coordinator;
 import dev.cetera.client.restore.CoordinatorWorkload;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
@@ -9,6 +10,7 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.proxy.Conditions;
 import dev.cetera.lab.proxy.Network;
 import dev.cetera.lab.tier.Variants;
+import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Seeds;
 import dev.cetera.testkit.TestScope;
 import java.time.Duration;
@@ -16,6 +18,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -49,6 +53,7 @@ class CoordinatorInteropTest {
         var cluster = scope.closing(Cluster.withProxies(network, scope.directory(), 3, List.of()));
         cluster.start(List.of(program, program, program)).registerIds(network);
         var clients = Stream.generate(() -> connect(cluster)).limit(2).toList();
+        checkThatOnlyLocksPreferTheLeader(cluster);
         long seed = Seeds.of(1)[0];
         var random = new Random(seed);
         var workload = scope.closing(new CoordinatorWorkload(clients, TTL, seed));
@@ -91,6 +96,28 @@ class CoordinatorInteropTest {
             }
         }
         workload.check(clients.getFirst());
+    }
+
+    private static void checkThatOnlyLocksPreferTheLeader(Cluster cluster) throws Exception {
+        var callees = new ConcurrentHashMap<String, Set<String>>();
+        var endpoints = cluster.members().stream().map(Member::endpoint).toList();
+        try (var client = Client.builder()
+                        .endpoints(endpoints)
+                        .observer((method, endpoint, _, _, _) -> callees.computeIfAbsent(
+                                        method.replaceFirst(".*/", ""), _ -> ConcurrentHashMap.newKeySet())
+                                .add(endpoint))
+                        .connect();
+                var coordinator = Coordinator.of(client)) {
+            Await.await("locks go to the leader, and puts to all", Cluster.WAIT_TIMEOUT, () -> {
+                callees.clear();
+                for (int i = 0; i < 10; i++) {
+                    coordinator.semaphore("s", 1).acquire().close();
+                    client.kv().put("k", "");
+                }
+                return Set.of(cluster.leader().endpoint()).equals(callees.get("Txn"))
+                        && Set.copyOf(endpoints).equals(callees.get("Put"));
+            });
+        }
     }
 
     private Client connect(Cluster cluster) {
