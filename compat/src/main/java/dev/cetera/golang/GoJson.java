@@ -7,6 +7,15 @@ import java.util.HexFormat;
 /// Besides the mandatory escapes, `<`, `>`, `&`, U+2028 and U+2029 are escaped. A lone surrogate, which has no UTF-8
 /// form, becomes the replacement character. Stateless.
 public final class GoJson {
+    /// The ASCII characters that stand for themselves. Most text has no others.
+    private static final boolean[] IS_PLAIN = new boolean[0x80];
+
+    static {
+        for (char c = 0; c < IS_PLAIN.length; c++) {
+            IS_PLAIN[c] = !mustEscape(c);
+        }
+    }
+
     private GoJson() {}
 
     /// Returns the text as a quoted JSON string.
@@ -21,10 +30,22 @@ public final class GoJson {
 
     /// Returns an upper bound of the bytes that [#escape(StringBuilder, String)] yields in UTF-8.
     public static long escapedLength(String text) {
-        long length = 0;
-        for (int i = 0; i < text.length(); i++) {
+        long length = text.length();
+        for (int i = skipPlain(text, 0); i < text.length(); i = skipPlain(text, i + 1)) {
             char c = text.charAt(i);
-            length += c == '"' || c == '\\' || c == '\n' ? 2 : mustEscape(c) ? 6 : c < 0x80 ? 1 : 3;
+            length += (c == '"' || c == '\\' || c == '\n' ? 2 : mustEscape(c) ? 6 : 3) - 1;
+        }
+        return length;
+    }
+
+    /// Returns the first index from `start` on that is not plain ASCII, or the length of the text.
+    private static int skipPlain(String text, int start) {
+        int length = text.length();
+        for (int i = start; i < length; i++) {
+            char c = text.charAt(i);
+            if (c >= 0x80 || !IS_PLAIN[c & 0x7f]) {
+                return i;
+            }
         }
         return length;
     }
@@ -32,7 +53,7 @@ public final class GoJson {
     /// Appends the escaped text without quotes.
     public static StringBuilder escape(StringBuilder out, String text) {
         int unescapedStart = 0;
-        for (int i = 0; i < text.length(); i++) {
+        for (int i = skipPlain(text, 0); i < text.length(); i = skipPlain(text, i + 1)) {
             char c = text.charAt(i);
             if (Character.isHighSurrogate(c) && i + 1 < text.length() && Character.isLowSurrogate(text.charAt(i + 1))) {
                 i++;
@@ -42,7 +63,7 @@ public final class GoJson {
                 unescapedStart = i + 1;
             }
         }
-        return out.append(text, unescapedStart, text.length());
+        return out.append(text.substring(unescapedStart)); // unlike a range, a whole string is copied in bulk
     }
 
     private static boolean mustEscape(char c) {

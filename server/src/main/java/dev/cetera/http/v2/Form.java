@@ -35,15 +35,15 @@ final class Form {
     ///
     /// @throws IllegalArgumentException with Go's message, at an invalid escape or semicolon in any parameter
     void parse(ByteString encoded) {
-        if (!semicolonSeparates && hasSemicolon(encoded)) {
+        var text = encoded.toString(StandardCharsets.ISO_8859_1); // several times faster to scan than a rope
+        if (!semicolonSeparates && text.indexOf(';') >= 0) {
             throw new IllegalArgumentException(SEMICOLON_ERROR); // Go prefers it to an earlier invalid escape
         }
-        var bytes = encoded.iterator();
         int start = 0;
         int equalsIndex = -1;
         boolean followsText = false;
-        for (int index = 0; index <= encoded.size(); index++) {
-            byte b = bytes.hasNext() ? bytes.nextByte() : (byte) '&';
+        for (int index = 0; index <= text.length(); index++) {
+            char b = index < text.length() ? text.charAt(index) : '&';
             if (b == '=' && equalsIndex < 0) {
                 equalsIndex = index;
             } else if (b == '&' || b == ';') {
@@ -63,16 +63,6 @@ final class Form {
                 equalsIndex = -1;
             }
         }
-    }
-
-    private static boolean hasSemicolon(ByteString encoded) {
-        var bytes = encoded.iterator();
-        while (bytes.hasNext()) {
-            if (bytes.nextByte() == ';') {
-                return true;
-            }
-        }
-        return false;
     }
 
     private static ByteString decode(ByteString encoded, int start, int end) {
