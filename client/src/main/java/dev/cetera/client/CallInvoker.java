@@ -66,7 +66,8 @@ record CallInvoker(Transport transport, CallSettings settings, KeyPrefix namespa
 
     <Q, A, R> CompletableFuture<R> callTimed(
             MethodDescriptor<Q, A> method, Q request, RetryPolicy retryPolicy, TimedResponseMapper<A, R> mapper) {
-        return transport.callTimed(method, request, retryPolicy, settings, mapper, failure -> toException(request, failure));
+        return transport.callTimed(
+                method, request, retryPolicy, settings, mapper, failure -> toException(request, failure));
     }
 
     private static EtcdException toException(Object request, CallFailure failure) {

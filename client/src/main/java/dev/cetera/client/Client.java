@@ -202,8 +202,9 @@ public final class Client implements AutoCloseable {
         return namespaced(Key.of(prefix));
     }
 
-    /// Returns a client that sees the keys below `prefix` as the whole keyspace, with its watches, views, recipes and
-    /// the Lock and Election services. Leases, compaction, members and the permissions of [#auth] remain the cluster's.
+    /// Returns a client that sees the keys below `prefix` as the whole keyspace, with its watches, views, recipes
+    /// and the Lock and Election services. Leases, compaction, members and the permissions of [#auth] remain the
+    /// cluster's.
     ///
     /// It shares this client's connections and endpoints, and closes with it. Closing it ends only its own calls,
     /// watches and keep-alives.

@@ -90,8 +90,10 @@ public final class ElectionService {
                     response -> new CampaignResponse(
                             Protos.header(response.getHeader()),
                             new LeaderKey(
-                                    calls.namespace().inner(new Key(response.getLeader().getName())),
-                                    calls.namespace().inner(new Key(response.getLeader().getKey())),
+                                    calls.namespace()
+                                            .inner(new Key(response.getLeader().getName())),
+                                    calls.namespace()
+                                            .inner(new Key(response.getLeader().getKey())),
                                     response.getLeader().getRev(),
                                     response.getLeader().getLease())));
         }
@@ -114,8 +116,9 @@ public final class ElectionService {
                     ElectionGrpc.getLeaderMethod(),
                     LeaderRequest.newBuilder().setName(outer(name)).build(),
                     RetryPolicy.ALWAYS,
-                    response ->
-                            new LeaderResponse(Protos.header(response.getHeader()), calls.namespace().inner(Protos.keyValue(response.getKv()))));
+                    response -> new LeaderResponse(
+                            Protos.header(response.getHeader()),
+                            calls.namespace().inner(Protos.keyValue(response.getKv()))));
         }
 
         /// The asynchronous form of [ElectionService#resign].

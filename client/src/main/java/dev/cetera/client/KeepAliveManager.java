@@ -176,9 +176,7 @@ final class KeepAliveManager {
                 && (closed || failedCall != null || now - idleSinceNanos >= CallInvoker.IDLE_STREAM_NANOS);
         // A stream that has not opened may only be waiting for a connection, but replacing it is harmless.
         if (stream != null
-                && (isLate
-                        || isIdle
-                        || (!stream.isOpen && now - stream.requestedNanos > MAX_RESPONSE_TIMEOUT_NANOS))) {
+                && (isLate || isIdle || (!stream.isOpen && now - stream.requestedNanos > MAX_RESPONSE_TIMEOUT_NANOS))) {
             lateStreams.add(stream);
             leave(stream);
         }

@@ -28,7 +28,10 @@ record KeyPrefix(Key prefix) {
 
     /// Returns those of the keys that are in the namespace.
     List<Key> inner(List<Key> keys) {
-        return keys.stream().filter(key -> key.startsWith(prefix)).map(this::inner).toList();
+        return keys.stream()
+                .filter(key -> key.startsWith(prefix))
+                .map(this::inner)
+                .toList();
     }
 
     KeyValue inner(KeyValue kv) {
@@ -41,7 +44,8 @@ record KeyPrefix(Key prefix) {
     WatchEvent inner(WatchEvent event) {
         return prefix.isEmpty()
                 ? event
-                : new WatchEvent(event.kind(), inner(event.kv()), event.previous().map(this::inner));
+                : new WatchEvent(
+                        event.kind(), inner(event.kv()), event.previous().map(this::inner));
     }
 
     KV apply(KV kv) {

@@ -196,7 +196,10 @@ public final class Lease {
                             response.getID(),
                             response.getTTL(),
                             response.getGrantedTTL(),
-                            calls.namespace().inner(response.getKeysList().stream().map(Key::new).toList())));
+                            calls.namespace()
+                                    .inner(response.getKeysList().stream()
+                                            .map(Key::new)
+                                            .toList())));
         }
 
         /// The asynchronous form of [Lease#leases].

@@ -58,7 +58,9 @@ public final class LockService {
                             .setLease(lease)
                             .build(),
                     RetryPolicy.IF_NOT_SENT,
-                    response -> new LockResponse(Protos.header(response.getHeader()), calls.namespace().inner(new Key(response.getKey()))));
+                    response -> new LockResponse(
+                            Protos.header(response.getHeader()),
+                            calls.namespace().inner(new Key(response.getKey()))));
         }
 
         /// Releases a lock. The request is not retried once sent: a late duplicate would release a lock that the same
@@ -66,7 +68,9 @@ public final class LockService {
         public CompletableFuture<UnlockResponse> unlock(Key key) {
             return calls.call(
                     LockGrpc.getUnlockMethod(),
-                    UnlockRequest.newBuilder().setKey(calls.namespace().outer(key).content()).build(),
+                    UnlockRequest.newBuilder()
+                            .setKey(calls.namespace().outer(key).content())
+                            .build(),
                     RetryPolicy.IF_NOT_SENT,
                     response -> new UnlockResponse(Protos.header(response.getHeader())));
         }

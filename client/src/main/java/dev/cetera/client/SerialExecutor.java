@@ -54,8 +54,8 @@ final class SerialExecutor implements Executor {
         }
     }
 
-    /// Like [#execute], but saves a thread switch if no task is pending. The caller must be a client thread that holds
-    /// no lock, and there must be no delegate.
+    /// Like [#execute], but saves a thread switch if no task is pending. The caller must be a client thread that
+    /// holds no lock, and there must be no delegate.
     void executeHereIfIdle(Runnable task) {
         tasks.add(task);
         if (pendingTasks.getAndIncrement() == 0) {

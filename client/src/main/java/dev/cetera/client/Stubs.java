@@ -8,8 +8,8 @@ import dev.cetera.api.etcdserverpb.WatchGrpc;
 import io.grpc.stub.AbstractStub;
 
 /// Creates services over the caller's own generated gRPC stub and its channel. They use the size limits, metadata,
-/// credentials, namespace and retry rules of `client`, as well as the stub's call options. The caller keeps ownership of the
-/// channel; closing the client ends the calls that it made over it. Create each service once and reuse it.
+/// credentials, namespace and retry rules of `client`, as well as the stub's call options. The caller keeps ownership
+/// of the channel; closing the client ends the calls that it made over it. Create each service once and reuse it.
 ///
 /// This class and [dev.cetera.client.naming.NamedServices] are the client's gRPC integration points: no other public
 /// signature uses a library type.

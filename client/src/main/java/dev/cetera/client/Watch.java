@@ -93,7 +93,8 @@ public final class Watch {
     /// Starts a watch like [#open], but does not block. Use it with an explicit start revision, or when unresponsive
     /// members must not delay the caller.
     public WatchIterator begin(KeyRange keys, WatchOption option) {
-        return new WatchIterator(signal -> start(new Watcher(multiplexer(option), calls.namespace(), keys, option, signal)));
+        return new WatchIterator(
+                signal -> start(new Watcher(multiplexer(option), calls.namespace(), keys, option, signal)));
     }
 
     /// Watches one key with the default options; see [#open(KeyRange, WatchOption)].

@@ -49,9 +49,11 @@ class DistributedCounterTest extends CoordinatorFixture {
 
     @Test
     void processesLoseNoIncrement() {
-        var processes = IntStream.range(0, 8).mapToObj(i -> coordinator(LONG_TTL)).toList();
+        var processes =
+                IntStream.range(0, 8).mapToObj(i -> coordinator(LONG_TTL)).toList();
 
-        var results = concurrently(thread -> processes.get(thread % 8).counter("c").incrementAndGet());
+        var results =
+                concurrently(thread -> processes.get(thread % 8).counter("c").incrementAndGet());
 
         assertThat(results).doesNotHaveDuplicates();
         assertThat(coordinator.counter("c").get()).isEqualTo(160);
@@ -111,7 +113,8 @@ class DistributedCounterTest extends CoordinatorFixture {
                 .withThrowableThat()
                 .havingCause()
                 .isInstanceOfSatisfying(
-                        EtcdException.class, failure -> assertThat(failure.fate()).isEqualTo(Fate.UNKNOWN));
+                        EtcdException.class,
+                        failure -> assertThat(failure.fate()).isEqualTo(Fate.UNKNOWN));
         assertThat(counter.get()).isEqualTo(1);
     }
 
@@ -155,10 +158,12 @@ class DistributedCounterTest extends CoordinatorFixture {
         for (var read : reads) {
             assertThatThrownBy(read::run)
                     .isInstanceOfSatisfying(
-                            EtcdException.class, failure -> assertThat(failure.fate()).isEqualTo(Fate.NOT_APPLIED));
+                            EtcdException.class,
+                            failure -> assertThat(failure.fate()).isEqualTo(Fate.NOT_APPLIED));
         }
         assertThatThrownBy(() -> client.kv().put("c", "1"))
                 .isInstanceOfSatisfying(
-                        EtcdException.class, failure -> assertThat(failure.fate()).isEqualTo(Fate.UNKNOWN));
+                        EtcdException.class,
+                        failure -> assertThat(failure.fate()).isEqualTo(Fate.UNKNOWN));
     }
 }

@@ -32,7 +32,9 @@ class DistributedSemaphoreTest extends CoordinatorFixture {
                             Math.max(1, limit),
                             onThread(() -> limit == 0
                                     ? new Mutex(session, name).lock()
-                                    : coordinator(LONG_TTL).semaphore(name, limit).acquire())));
+                                    : coordinator(LONG_TTL)
+                                            .semaphore(name, limit)
+                                            .acquire())));
                 } else {
                     queue.remove(random.nextInt(holders(queue))).permit().join().close();
                 }

@@ -30,7 +30,9 @@ class FencedLockTest extends CoordinatorFixture {
         lock.unlock();
         assertThat(calls).isEmpty();
         assertThat(onThread(lock::tryLock).join()).isFalse();
-        assertThat(onThread(lock::fencingToken)).failsWithin(TIMEOUT).withThrowableThat()
+        assertThat(onThread(lock::fencingToken))
+                .failsWithin(TIMEOUT)
+                .withThrowableThat()
                 .withCauseInstanceOf(IllegalMonitorStateException.class);
         assertThat(store.content("m/").get(0).value().string())
                 .matches(ProcessHandle.current().pid() + "@.+");
@@ -238,10 +240,11 @@ class FencedLockTest extends CoordinatorFixture {
 
         coordinator.close();
 
-        assertThat(waits).allSatisfy(wait -> assertThat(wait)
-                .failsWithin(TIMEOUT)
-                .withThrowableThat()
-                .withMessageContaining("the coordinator is closed"));
+        assertThat(waits)
+                .allSatisfy(wait -> assertThat(wait)
+                        .failsWithin(TIMEOUT)
+                        .withThrowableThat()
+                        .withMessageContaining("the coordinator is closed"));
         assertThat(store.content("taken/")).hasSize(1);
         assertThat(held.lost()).succeedsWithin(TIMEOUT);
         assertThat(store.content("m/")).hasSize(1);

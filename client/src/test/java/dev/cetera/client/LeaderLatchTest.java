@@ -97,7 +97,13 @@ class LeaderLatchTest extends CoordinatorFixture {
     void aLeaderIsRevokedBeforeItsLeaseEndsAndReturnsAfterTheOutage() throws Exception {
         var keysAtRevocation = new CompletableFuture<Integer>();
         coordinator(SHORT_TTL)
-                .leader("e", Value.EMPTY, recording("a", () -> keysAtRevocation.complete(store.content("e/").size())));
+                .leader(
+                        "e",
+                        Value.EMPTY,
+                        recording(
+                                "a",
+                                () -> keysAtRevocation.complete(
+                                        store.content("e/").size())));
         expect("a elected");
         long first = token;
 

@@ -31,7 +31,9 @@ class NamespacedClientTest extends CoordinatorFixture {
         assertThat(view.all())
                 .extracting(kv -> "/team/" + kv.key().string())
                 .hasSize(4)
-                .isEqualTo(store.content("/team/").stream().map(kv -> kv.key().string()).toList());
+                .isEqualTo(store.content("/team/").stream()
+                        .map(kv -> kv.key().string())
+                        .toList());
         deleteAll("/team/m/");
         assertThat(lock.lost()).succeedsWithin(TIMEOUT);
     }
@@ -46,7 +48,9 @@ class NamespacedClientTest extends CoordinatorFixture {
 
         store.restore(backup, UnreliableStore.Restore.CAUGHT_UP);
 
-        await("the restored value", () -> view.isCurrent() && view.all().equals(team.kv().get("k").kvs()));
+        await(
+                "the restored value",
+                () -> view.isCurrent() && view.all().equals(team.kv().get("k").kvs()));
         assertThat(view.all().get(0).value().string()).isEqualTo("old");
     }
 

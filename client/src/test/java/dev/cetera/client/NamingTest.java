@@ -51,7 +51,8 @@ class NamingTest extends CoordinatorFixture {
 
     @Test
     void registeredMetadataComesBackUnchanged() {
-        var pieces = List.of("\"", "\\", "\n", "\t", " ", "#", ": ", "é", "\u0085", "\u007f", "\u2028", "😀", "a", "${HOME}");
+        var pieces = List.of(
+                "\"", "\\", "\n", "\t", " ", "#", ": ", "é", "\u0085", "\u007f", "\u2028", "😀", "a", "${HOME}");
         Seeds.forEach(20, seed -> {
             var random = new Random(seed * 7919);
             var text = new StringBuilder();

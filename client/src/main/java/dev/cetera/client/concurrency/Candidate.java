@@ -39,9 +39,7 @@ final class Candidate {
         var unused = session.lost()
                 .thenRun(() -> elected.completeExceptionally(new ClientException(ClientException.Reason.LOCK_LOST)));
         var pool = session.pool();
-        var grant = pool.takeSpare()
-                .map(CompletableFuture::completedFuture)
-                .orElseGet(pool::grant);
+        var grant = pool.takeSpare().map(CompletableFuture::completedFuture).orElseGet(pool::grant);
         // Not canceled with the campaign, so that its lease can be revoked.
         elected.then(grant.copy(), this::create, failure -> {
             var unusedRevocation = grant.thenCompose(late -> pool.revoke(late.id()));

@@ -46,7 +46,8 @@ public final class Coordinator implements AutoCloseable {
     @GuardedBy("this")
     private final Set<LeaderLatch> latches = new HashSet<>();
 
-    /// The least recently requested first. Two instances of one name are still correct, but conflict with each other.
+    /// The least recently requested first. Two instances of one name are still correct, but conflict with each
+    /// other.
     @GuardedBy("this")
     private final Map<Key, DistributedCounter> counters = new LinkedHashMap<>(16, 0.75f, true);
 
@@ -127,11 +128,12 @@ public final class Coordinator implements AutoCloseable {
         return Key.of(name);
     }
 
-    /// Ends the waits for locks and permits with an [IllegalStateException], and closes the latches. The client stays
-    /// open.
+    /// Ends the waits for locks and permits with an [IllegalStateException], and closes the latches. The client
+    /// stays open.
     ///
-    /// It waits up to one TTL for the leaders' work to stop, and then up to five seconds for locks and permits to be
-    /// released. One that is still held is reported as lost and left to expire, because its thread may still be working.
+    /// It waits up to one TTL for the leaders' work to stop, and then up to five seconds for locks and permits to
+    /// be released. One that is still held is reported as lost and left to expire, because its thread may still be
+    /// working.
     @Override
     public void close() {
         List<LeaderLatch> open;

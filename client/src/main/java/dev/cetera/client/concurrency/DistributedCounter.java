@@ -44,7 +44,8 @@ public final class DistributedCounter {
     @GuardedBy("this")
     private boolean isRunning;
 
-    /// The key as last seen. It is only a guess, which each transaction checks. Confined to the running transaction.
+    /// The key as last seen. It is only a guess, which each transaction checks. Confined to the running
+    /// transaction.
     private Optional<KeyValue> remembered = Optional.empty();
 
     private static final class Update {
@@ -213,7 +214,8 @@ public final class DistributedCounter {
     private void onFailure(Batch batch, ConflictBackoff backoff, @Nullable EtcdException doubt, Throwable failure) {
         if (!(failure instanceof EtcdException cause) || !cause.mayPass()) {
             fail(batch, doubt == null ? failure : doubt);
-        } else if (doubt == null && (cause.fate() == Fate.NOT_APPLIED || batch.txn.success().isEmpty())) {
+        } else if (doubt == null
+                && (cause.fate() == Fate.NOT_APPLIED || batch.txn.success().isEmpty())) {
             client.later(() -> send(batch.updates, backoff), RETRY_DELAY);
         } else if (batch.updates.stream().allMatch(update -> update.previous.isDone())) {
             send(List.of(), new ConflictBackoff());

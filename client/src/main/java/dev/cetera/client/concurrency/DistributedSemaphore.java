@@ -38,8 +38,8 @@ public final class DistributedSemaphore {
         return tryAcquire(Waits.FOREVER).orElseThrow();
     }
 
-    /// Like [#acquire], but returns empty after the timeout. A timeout of zero or less makes one attempt, which takes
-    /// at most one TTL.
+    /// Like [#acquire], but returns empty after the timeout. A timeout of zero or less makes one attempt, which
+    /// takes at most one TTL.
     public Optional<Mutex.Held> tryAcquire(Duration timeout) {
         return acquisitions.acquire(queue, Value.of(Integer.toString(queue.limit())), timeout);
     }

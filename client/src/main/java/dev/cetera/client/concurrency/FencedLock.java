@@ -154,7 +154,8 @@ public final class FencedLock implements Lock {
 
     /// Ends one hold. The last one releases the lock, and waits for that as [Mutex.Held#unlock] does.
     ///
-    /// @throws ClientException with `LOCK_LOST`, from the last hold, if the lock was lost. It is released all the same.
+    /// @throws ClientException with `LOCK_LOST`, from the last hold, if the lock was lost. It is released all the
+    ///     same.
     /// @throws IllegalMonitorStateException if this thread does not hold the lock
     @Override
     public void unlock() {

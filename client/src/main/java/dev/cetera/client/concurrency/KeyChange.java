@@ -71,8 +71,8 @@ record KeyChange(
         return result;
     }
 
-    /// Reads the keys, and ends a wait whose change has happened. A failure is ignored, because the watch outlasts an
-    /// outage.
+    /// Reads the keys, and ends a wait whose change has happened. A failure is ignored, because the watch outlasts
+    /// an outage.
     void recheck(Client client, CompletableFuture<Optional<KeyValue>> wait) {
         var unused = client.kv().within(RECHECK_INTERVAL).async().get(read).thenAccept(response -> {
             if (hasHappened.test(response)) {

@@ -45,11 +45,12 @@ public final class LeaderLatch implements AutoCloseable {
         /// Called when a term begins. If it throws, the latch resigns.
         void onElected(Election.Leadership leadership);
 
-        /// Called when a term ends. Stop the leader's work before returning: only then does the latch give up its key.
+        /// Called when a term ends. Stop the leader's work before returning: only then does the latch give up
+        /// its key.
         void onRevoked();
 
-        /// Returns a listener that runs a task on a thread of its own during each term. A revocation interrupts the
-        /// task and waits for it. If the task returns or throws, the latch resigns and queues again.
+        /// Returns a listener that runs a task on a thread of its own during each term. A revocation interrupts
+        /// the task and waits for it. If the task returns or throws, the latch resigns and queues again.
         static Listener running(Task task) {
             return new LeaderTask(task);
         }
@@ -88,7 +89,8 @@ public final class LeaderLatch implements AutoCloseable {
     private long nextCampaignNanos = System.nanoTime();
     private int failures;
 
-    /// One key, from its creation until it is given up. Confined to the serial queue, except for the volatile fields.
+    /// One key, from its creation until it is given up. Confined to the serial queue, except for the volatile
+    /// fields.
     private static final class Campaign {
         final Candidate candidate;
 
@@ -155,8 +157,8 @@ public final class LeaderLatch implements AutoCloseable {
         }
     }
 
-    /// Returns a future that completes with the cause if the latch stops by itself: the cluster has refused it for good,
-    /// such as for a missing permission, or the client was closed.
+    /// Returns a future that completes with the cause if the latch stops by itself: the cluster has refused it for
+    /// good, such as for a missing permission, or the client was closed.
     public CompletableFuture<EtcdException> ended() {
         return ended;
     }
@@ -244,8 +246,8 @@ public final class LeaderLatch implements AutoCloseable {
     }
 
     private void beginCampaign() {
-        var current = new Campaign(
-                new Candidate(acquisitions.newSession(), WaiterQueue.exclusive(name.plus("/")), value));
+        var current =
+                new Campaign(new Candidate(acquisitions.newSession(), WaiterQueue.exclusive(name.plus("/")), value));
         campaign = current;
         long delayNanos = nextCampaignNanos - System.nanoTime();
         if (delayNanos <= 0) {
@@ -302,7 +304,9 @@ public final class LeaderLatch implements AutoCloseable {
     private boolean isPermanent(EtcdException failure) {
         return switch (failure.code()) {
             case PERMISSION_DENIED, OUT_OF_RANGE, UNIMPLEMENTED -> true;
-            case INVALID_ARGUMENT -> !CallFailure.isStaleToken(failure.text()) || client.config().login().isEmpty();
+            case INVALID_ARGUMENT ->
+                !CallFailure.isStaleToken(failure.text())
+                        || client.config().login().isEmpty();
             default -> failure instanceof ClosedException || failure instanceof LimitException;
         };
     }

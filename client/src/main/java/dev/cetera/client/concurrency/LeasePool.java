@@ -84,7 +84,8 @@ final class LeasePool {
     }
 
     CompletableFuture<GrantResponse> grant() {
-        return LeaderHint.repeatable(() -> client.lease().within(REQUEST_TIMEOUT).async().grant(ttl));
+        return LeaderHint.repeatable(
+                () -> client.lease().within(REQUEST_TIMEOUT).async().grant(ttl));
     }
 
     /// Returns how many other leases were needed within half of a spare's life.
@@ -154,8 +155,8 @@ final class LeasePool {
         var unused = revoke(spare.id());
     }
 
-    /// Revokes a lease in the background. The future completes when the revocation succeeds or is rejected, the lease
-    /// has expired, or the client is closed.
+    /// Revokes a lease in the background. The future completes when the revocation succeeds or is rejected, the
+    /// lease has expired, or the client is closed.
     CompletableFuture<?> revoke(long id) {
         var done = new CompletableFuture<@Nullable Void>();
         track(done);
@@ -164,7 +165,8 @@ final class LeasePool {
     }
 
     private void revoke(long id, long startNanos, CompletableFuture<@Nullable Void> done) {
-        var revocation = LeaderHint.repeatable(() -> client.lease().within(REQUEST_TIMEOUT).async().revoke(id));
+        var revocation = LeaderHint.repeatable(
+                () -> client.lease().within(REQUEST_TIMEOUT).async().revoke(id));
         var unused = revocation.whenComplete((response, failure) -> {
             if (failure instanceof EtcdException cause
                     && cause.mayPass()
@@ -182,8 +184,8 @@ final class LeasePool {
         var unused = work.whenComplete((result, failure) -> pending.remove(work));
     }
 
-    /// Returns a future that completes when the revocations that have started so far have ended. It also covers those
-    /// of spares that are still being granted.
+    /// Returns a future that completes when the revocations that have started so far have ended. It also covers
+    /// those of spares that are still being granted.
     CompletableFuture<?> pendingRevocations() {
         return allPending().thenCompose(ignored -> allPending());
     }

@@ -111,8 +111,8 @@ public final class Mutex {
             return waiter.exists();
         }
 
-        /// Starts a transaction that requires [#isHeld] and, except for a read lock or a permit, that no key is ahead in
-        /// the queue. It thus fails if a restore has brought an earlier holder back. Needs etcd 3.3.
+        /// Starts a transaction that requires [#isHeld] and, except for a read lock or a permit, that no key is
+        /// ahead in the queue. It thus fails if a restore has brought an earlier holder back. Needs etcd 3.3.
         public Txn guardedTxn() {
             return waiter.guardedTxn();
         }
@@ -122,15 +122,15 @@ public final class Mutex {
             return waiter.isAlive();
         }
 
-        /// Returns a future that completes with the cause if the lock is lost before it is released: its session has
-        /// ended, or its key was deleted. After a deletion the next holder may act before this future completes. Call
-        /// [#unlock] in any case.
+        /// Returns a future that completes with the cause if the lock is lost before it is released: its
+        /// session has ended, or its key was deleted. After a deletion the next holder may act before this
+        /// future completes. Call [#unlock] in any case.
         public CompletableFuture<EtcdException> lost() {
             return waiter.lost();
         }
 
-        /// Releases the lock, and blocks until the cluster has acknowledged that or the lock's lease is about to end.
-        /// An interrupted thread waits at most one second, and keeps its flag.
+        /// Releases the lock, and blocks until the cluster has acknowledged that or the lock's lease is about
+        /// to end. An interrupted thread waits at most one second, and keeps its flag.
         public void unlock() {
             try {
                 waiter.leave();

@@ -123,7 +123,9 @@ public final class Session implements AutoCloseable {
     /// Returns how long [#isAlive] stays true without another renewal, for work that needs time to stop. The leases
     /// last longer by a tenth of their TTL, and by at most 500 ms.
     public Duration remaining() {
-        return isLossReported.get() ? Duration.ZERO : waiterLeases.remaining(lease == null ? pool.ttl() : lease.remaining());
+        return isLossReported.get()
+                ? Duration.ZERO
+                : waiterLeases.remaining(lease == null ? pool.ttl() : lease.remaining());
     }
 
     /// Returns the state according to the local clock. A closed session counts as lost.

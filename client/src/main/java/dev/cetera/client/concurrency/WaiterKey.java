@@ -52,7 +52,8 @@ final class WaiterKey {
     /// The store's revision when the lock was acquired, and 0 until then.
     private volatile long acquiredRevision;
 
-    /// What the last response has shown that the key must wait for; null if the queue is unknown or the lock acquired.
+    /// What the last response has shown that the key must wait for; null if the queue is unknown or the lock
+    /// acquired.
     private volatile @Nullable KeyChange turn;
 
     /// Keeps the lease alive, without creating the key.
@@ -128,8 +129,8 @@ final class WaiterKey {
         }
     }
 
-    /// Returns the read of the queue. It is no transaction, because older releases of etcd refuse even a read-only one
-    /// beyond their quota.
+    /// Returns the read of the queue. It is no transaction, because older releases of etcd refuse even a read-only
+    /// one beyond their quota.
     Op.Get queueRead() {
         return queue.readUpTo(createRevision);
     }
@@ -263,7 +264,8 @@ final class WaiterKey {
 
     // Blocking methods
 
-    /// Acquires the lock if it is this key's turn, and otherwise leaves the queue. Returns whether it has acquired it.
+    /// Acquires the lock if it is this key's turn, and otherwise leaves the queue. Returns whether it has acquired
+    /// it.
     ///
     /// @throws ClientException if this key was lost
     boolean tryAcquire(SessionDeadline deadline) {
@@ -305,7 +307,8 @@ final class WaiterKey {
         }
     }
 
-    /// Leaves the queue. Blocks until the key is deleted, but no longer than its lease or session would have lasted.
+    /// Leaves the queue. Blocks until the key is deleted, but no longer than its lease or session would have
+    /// lasted.
     void leave() {
         var remaining = lease.remaining();
         if (!beginLeaving()) {

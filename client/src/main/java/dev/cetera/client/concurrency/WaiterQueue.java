@@ -26,7 +26,8 @@ record WaiterQueue(Key prefix, KeyRange blockingKeys, int limit) {
         return new WaiterQueue(prefix, KeyRange.prefix(prefix), 1);
     }
 
-    /// Returns a read of a key and its predecessors, newest first. An exclusive key needs only the nearest of those.
+    /// Returns a read of a key and its predecessors, newest first. An exclusive key needs only the nearest of
+    /// those.
     ///
     /// @param createRevision of the key; 0 if it is the newest
     Op.Get readUpTo(long createRevision) {

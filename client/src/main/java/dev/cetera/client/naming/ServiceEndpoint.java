@@ -14,7 +14,8 @@ import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 /// @param id the key's suffix after `service/`
 /// @param address the `Addr` of the key's value, as in Go; the ID if the value has none
 /// @param metadata the value's `Metadata`: a `Map`, `List`, `String`, `Number` or `Boolean`, or null
-public record ServiceEndpoint(String id, String address, @Nullable Object metadata) {
+public record ServiceEndpoint(
+        String id, String address, @Nullable Object metadata) {
     /// JSON is a subset of YAML 1.2, and only JSON's types are constructed.
     private static final LoadSettings JSON = LoadSettings.builder()
             .setAllowDuplicateKeys(true)
@@ -25,7 +26,9 @@ public record ServiceEndpoint(String id, String address, @Nullable Object metada
         var id = kv.key().without(prefix.length()).string();
         var fields = fields(kv.value().string());
         return new ServiceEndpoint(
-                id, field(fields, "Addr") instanceof String text && !text.isEmpty() ? text : id, field(fields, "Metadata"));
+                id,
+                field(fields, "Addr") instanceof String text && !text.isEmpty() ? text : id,
+                field(fields, "Metadata"));
     }
 
     /// Another program may have stored anything under the prefix. In JSON a tab can only be white space, which YAML

@@ -45,8 +45,8 @@ public final class LeaderHint {
         }
     }
 
-    /// Returns whether the call that this thread starts is [#repeatable]. It holds for one call, because an observer
-    /// may start others on this thread.
+    /// Returns whether the call that this thread starts is [#repeatable]. It holds for one call, because an
+    /// observer may start others on this thread.
     static boolean takeRepeatable() {
         boolean isRepeatable = IS_REPEATABLE.get();
         if (isRepeatable) {

@@ -43,7 +43,8 @@ public final class Transport {
     private final AuthTokenCache tokens;
     /// Endpoints outside the balancer, used only by calls that name them.
     private final ConcurrentHashMap<String, Endpoint> namedEndpoints;
-    /// The scopes, and the transports over application-supplied channels. They share this one's timer and close with it.
+    /// The scopes, and the transports over application-supplied channels. They share this one's timer and close
+    /// with it.
     private final Set<Transport> dependents = ConcurrentHashMap.newKeySet();
     /// The transport of which this one is a [scope][#newScope], or null.
     private final @Nullable Transport parent;

@@ -33,7 +33,8 @@ final class UnaryCall<Q, A> {
     static final int MAX_ATTEMPTS = 100;
     private static final int MAX_REAUTHENTICATIONS = 3;
     private static final long BACKOFF_MILLIS = 25;
-    private static final Metadata.Key<String> TIMEOUT = Metadata.Key.of("grpc-timeout", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Metadata.Key<String> TIMEOUT =
+            Metadata.Key.of("grpc-timeout", Metadata.ASCII_STRING_MARSHALLER);
     private static final long MAX_TIMEOUT_VALUE = 99_999_999;
 
     private final Transport transport;
@@ -349,7 +350,8 @@ final class UnaryCall<Q, A> {
         var callee = endpoint;
         finish(callee, failure.status().getCode());
         var result = new CallFailure(failure.status(), failure.origin(), sent, failure.inDoubt());
-        future.onFailure(callee == null ? result : result.of(method, callee.address().text()));
+        future.onFailure(
+                callee == null ? result : result.of(method, callee.address().text()));
     }
 
     private void finish(@Nullable Endpoint callee, Status.Code code) {

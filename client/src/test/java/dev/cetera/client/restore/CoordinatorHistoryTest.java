@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
-/// The promises of a coordinator's recipes across lost responses, broken streams, outages, paused holders, deleted keys,
-/// compactions and each kind of restore. The scenarios run side by side, because they mostly wait for leases.
+/// The promises of a coordinator's recipes across lost responses, broken streams, outages, paused holders, deleted
+/// keys, compactions and each kind of restore. The scenarios run side by side, because they mostly wait for leases.
 class CoordinatorHistoryTest {
     private enum Fault {
         BROKEN_STREAMS,
@@ -30,7 +30,8 @@ class CoordinatorHistoryTest {
         var threads = Executors.newCachedThreadPool();
         var tests = Stream.of(Restore.values())
                 .map(kind -> {
-                    var result = threads.submit(() -> Seeds.forEach(1, seed -> run(seed * 31 + kind.name().hashCode(), kind)));
+                    var result = threads.submit(() ->
+                            Seeds.forEach(1, seed -> run(seed * 31 + kind.name().hashCode(), kind)));
                     return DynamicTest.dynamicTest(kind.name(), result::get);
                 })
                 .toList();

@@ -207,7 +207,8 @@ public final class CoordinatorWorkload implements AutoCloseable {
         before.forEach((name, count) -> Await.await(
                 name + " is served",
                 TIMEOUT,
-                () -> !failures.isEmpty() || turns.getOrDefault(name, new AtomicLong()).get() > count));
+                () -> !failures.isEmpty()
+                        || turns.getOrDefault(name, new AtomicLong()).get() > count));
         assertThat(failures).isEmpty();
     }
 

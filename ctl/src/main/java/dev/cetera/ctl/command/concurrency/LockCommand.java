@@ -46,7 +46,11 @@ public final class LockCommand {
                 var lost = lock.lost()
                         .thenApply(cause ->
                                 leaseSession.isAlive() ? "the key " + lock.key().string() + " is gone" : cause.text());
-                exec(session, lock, new GuardedCommand(leaseSession, ttl, lost), arguments.subList(1, arguments.size()));
+                exec(
+                        session,
+                        lock,
+                        new GuardedCommand(leaseSession, ttl, lost),
+                        arguments.subList(1, arguments.size()));
             } else {
                 hold(session, lock);
             }
@@ -70,8 +74,7 @@ public final class LockCommand {
         }
     }
 
-    private static void hold(Session session, Mutex.Held lock)
-            throws CommandException, IOException {
+    private static void hold(Session session, Mutex.Held lock) throws CommandException, IOException {
         var request = RangeRequest.newBuilder()
                 .setKey(com.google.protobuf.ByteString.copyFrom(lock.key().buffer()))
                 .build();
