@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -152,6 +153,18 @@ public final class IndexSnapshot {
             }
         }
         return true;
+    }
+
+    /// Guesses the first live key in `[first, end)` from those that the memtables have created. Returns `end` if they
+    /// have none.
+    byte[] guessLiveKey(byte[] first, byte[] end) {
+        var guess = Objects.requireNonNullElse(active.firstCreated(first, end), end);
+        for (var layer : olderLayers) {
+            if (layer instanceof MemTable.Root table) {
+                guess = Objects.requireNonNullElse(table.firstCreated(first, guess), guess);
+            }
+        }
+        return guess;
     }
 
     /// Returns a cursor over the entries of the memtables.

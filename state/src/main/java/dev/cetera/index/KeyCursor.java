@@ -69,7 +69,7 @@ public final class KeyCursor {
             } else if (!entries.version().tombstone() || skipThreshold == ALL_KEYS) {
                 onKey = true;
                 return true;
-            } else if (++deletedCount % skipThreshold != 0 || !skipDeletedPrefix()) {
+            } else if (++deletedCount % skipThreshold != 0 || !(skipToRecentKey() || skipDeletedPrefix())) {
                 entries.nextKey();
             }
         }
@@ -117,6 +117,18 @@ public final class KeyCursor {
             entries.skipRunsTo(to);
         }
         keysUntilSkip = count;
+    }
+
+    /// Moves to the next recent key if one count shows that none before it is live. In the queue of a lock, each earlier
+    /// holder has left a deleted key, and the live ones are recent.
+    private boolean skipToRecentKey() throws IOException {
+        var key = key();
+        var target = snapshot.guessLiveKey(key, end.bytes());
+        if (Arrays.equals(target, key) || snapshot.count(key, target, revision).keys() != 0) {
+            return false;
+        }
+        entries.advance(EntryKey.of(target), Long.MAX_VALUE, Integer.MAX_VALUE);
+        return true;
     }
 
     /// Finds the shortest prefix of the current key under which no later key is live, and moves past it. A long stretch

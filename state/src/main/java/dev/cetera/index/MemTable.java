@@ -164,6 +164,39 @@ final class MemTable {
             count(rootNode, first, end, revision, total);
         }
 
+        /// Returns a key in `[first, end)` that this table has created and not deleted, or null. It is the first one,
+        /// unless deletions of older keys offset it in the sums of a subtree.
+        byte @Nullable [] firstCreated(byte[] first, byte[] end) {
+            return firstCreated(rootNode, first, end);
+        }
+
+        private static byte @Nullable [] firstCreated(Node node, byte @Nullable [] first, byte @Nullable [] end) {
+            if (first == null && end == null && node.delta <= 0) {
+                return null;
+            }
+            switch (node) {
+                case Leaf leaf -> {
+                    int endIndex = end == null ? leaf.lists.length : leaf.position(end);
+                    for (int i = first == null ? 0 : leaf.position(first); i < endIndex; i++) {
+                        if (leaf.lists[i].delta > 0) {
+                            return leaf.keys.get(i);
+                        }
+                    }
+                }
+                case Branch branch -> {
+                    int start = first == null ? 0 : branch.childFor(first);
+                    int endIndex = end == null ? branch.children.length - 1 : branch.childFor(end);
+                    for (int i = start; i <= endIndex; i++) {
+                        var key = firstCreated(branch.children[i], i == start ? first : null, i == endIndex ? end : null);
+                        if (key != null) {
+                            return key;
+                        }
+                    }
+                }
+            }
+            return null;
+        }
+
         private static void count(
                 Node node, byte @Nullable [] first, byte @Nullable [] end, long revision, KeyCount total) {
             if (first == null && end == null && node.maxRevision <= revision) {

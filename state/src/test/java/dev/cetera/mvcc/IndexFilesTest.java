@@ -20,6 +20,7 @@ import dev.cetera.schema.Revision;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /// When the files of the key index are reused, rebuilt and merged.
@@ -184,6 +185,22 @@ class IndexFilesTest {
         fixture.disk.flipBit(file, fixture.disk.size(file) / 2, 0);
         assertThat(fixture.range(ALL.withLimit(1)).kvs().getFirst().key()).isEqualTo(key(2999));
         assertThatThrownBy(() -> fixture.range(ALL.atRevision(3001))).isInstanceOf(CorruptionException.class);
+    }
+
+    @Test
+    void theQueueOfALockCostsTheSameAfterManyHolders() throws IOException {
+        var queue = new IndexFixture(new FakeDisk(1), StoreLimits.DEFAULTS);
+        int holders = 20_000;
+        for (int i = 0; i < holders; i++) {
+            Operation.run(queue.store, List.of(new Operation.Put(key(i), value(i), 0)));
+            Operation.run(queue.store, List.of(new Operation.Delete(key(i - 1), key(i))));
+        }
+        var units = new AtomicLong();
+
+        var result = ScanMeter.run(units::addAndGet, () -> queue.range(ALL));
+
+        assertThat(result.kvs()).extracting(KeyValue::key).containsExactly(key(holders - 1));
+        assertThat(units).hasValueBetween(1, 2 * StoreLimits.DEFAULTS.index().scannedTombstones());
     }
 
     @Test
