@@ -138,6 +138,8 @@ class DistributedCounterTest extends CoordinatorFixture {
         store.refusal = Refusal.NO_LEADER;
 
         assertThatThrownBy(() -> counter.addAndGet(100)).isInstanceOf(DeadlineException.class);
+        // An attempt may be on its way at the timeout. It is refused during this update, which changes nothing.
+        assertThatThrownBy(() -> counter.compareAndSet(7, 8)).isInstanceOf(DeadlineException.class);
 
         store.refusal = null;
         assertThat(counter.incrementAndGet()).isEqualTo(1);
