@@ -35,6 +35,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -279,6 +280,21 @@ class CallInvokerTest {
         var kv = KV.over(new RemoteKV(client.invokerFor(channel, CallOptions.DEFAULT)));
         Context.ROOT.withValue(Context.key("of"), "a request").run(() -> kv.get("k"));
         assertThat(contexts).containsEntry("etcdserverpb.Auth/Authenticate", Context.ROOT);
+    }
+
+    @Test
+    void aMemberLearnsTheEarlierOfTheTimeoutAndTheCallersGrpcDeadline() throws IOException {
+        var member = member();
+        var kv = scope.closing(builder(member).connect()).kv().within(Duration.ofMinutes(30));
+        var timer = Executors.newSingleThreadScheduledExecutor();
+        scope.closing(timer::shutdownNow);
+        kv.get("k");
+        assertThat(member.deadlines.get("Range").timeRemaining(TimeUnit.MINUTES)).isBetween(25L, 30L);
+        for (long minutes : new long[] {10, 60}) {
+            Context.ROOT.withDeadlineAfter(minutes, TimeUnit.MINUTES, timer).run(() -> kv.get("k"));
+            long expected = Math.min(minutes, 30);
+            assertThat(member.deadlines.get("Range").timeRemaining(TimeUnit.MINUTES)).isBetween(expected - 5, expected);
+        }
     }
 
     /// Authentication may be enabled after the client has connected.

@@ -33,6 +33,8 @@ import dev.cetera.api.v3electionpb.ElectionGrpc;
 import dev.cetera.api.v3electionpb.LeaderRequest;
 import dev.cetera.api.v3electionpb.LeaderResponse;
 import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Grpc;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
@@ -90,6 +92,8 @@ final class FakeMember implements AutoCloseable {
     final Map<String, Set<SocketAddress>> remoteAddressesByMethod = new ConcurrentHashMap<>();
     final BlockingQueue<WatchStream> watchStreams = new LinkedBlockingQueue<>();
     final AtomicBoolean unresponsive = new AtomicBoolean();
+    /// The deadline of the latest call of each method that had one.
+    final Map<String, Deadline> deadlines = new ConcurrentHashMap<>();
     /// The number of connections accepted so far.
     final AtomicInteger connections = new AtomicInteger();
     final AtomicInteger logins = new AtomicInteger();
@@ -230,6 +234,10 @@ final class FakeMember implements AutoCloseable {
         public <Q, A> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
             var method = call.getMethodDescriptor().getBareMethodName();
+            var deadline = Context.current().getDeadline();
+            if (deadline != null) {
+                deadlines.put(method, deadline);
+            }
             if (!"Check".equals(method)) {
                 remoteAddressesByMethod
                         .computeIfAbsent(String.valueOf(method), key -> ConcurrentHashMap.newKeySet())

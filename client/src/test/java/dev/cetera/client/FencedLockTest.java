@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.client.concurrency.Mutex;
 import dev.cetera.client.concurrency.Session;
+import io.grpc.Context;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 
 /// The reentrant lock, and what it costs.
@@ -55,6 +57,26 @@ class FencedLockTest extends CoordinatorFixture {
         }
         lock.lock();
         assertThat(mutex.tryLock()).isEmpty();
+    }
+
+    @Test
+    void aCanceledGrpcContextNeitherEndsAWaitNorLeavesAKey() throws Exception {
+        var mutex = new Mutex(Session.open(client, LONG_TTL), "m");
+        var held = mutex.lock();
+        var lock = coordinator.lock("m");
+        var context = Context.ROOT.withCancellation();
+        var waiter = onThread(context.wrap(() -> {
+            lock.lock();
+            lock.unlock();
+            mutex.lock().unlock();
+            return store.content("m/");
+        }));
+        awaitKeys("m/", 2);
+
+        context.cancel(new TimeoutException()); // as an expired deadline does
+        held.unlock();
+
+        assertThat(waiter.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEmpty();
     }
 
     @Test

@@ -9,7 +9,6 @@ import dev.cetera.client.Lease;
 import dev.cetera.client.RefusedException;
 import dev.cetera.client.Value;
 import dev.cetera.client.transport.ChainedFuture;
-import dev.cetera.client.transport.LeaderHint;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -101,7 +100,7 @@ final class Candidate {
         }
         long resumptions = key.resumptions();
         elected.then(
-                LeaderHint.repeatable(() -> kv().async().get(key.queueRead())),
+                RecipeRequests.send(() -> kv().async().get(key.queueRead())),
                 read -> {
                     if (key.isTurn(read, read.header().revision())) {
                         key.onTurn(read, resumptions);

@@ -4,7 +4,6 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.client.Client;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.Lease.GrantResponse;
-import dev.cetera.client.transport.LeaderHint;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -84,7 +83,7 @@ final class LeasePool {
     }
 
     CompletableFuture<GrantResponse> grant() {
-        return LeaderHint.repeatable(
+        return RecipeRequests.send(
                 () -> client.lease().within(REQUEST_TIMEOUT).async().grant(ttl));
     }
 
@@ -165,7 +164,7 @@ final class LeasePool {
     }
 
     private void revoke(long id, long startNanos, CompletableFuture<@Nullable Void> done) {
-        var revocation = LeaderHint.repeatable(
+        var revocation = RecipeRequests.send(
                 () -> client.lease().within(REQUEST_TIMEOUT).async().revoke(id));
         var unused = revocation.whenComplete((response, failure) -> {
             if (failure instanceof EtcdException cause

@@ -4,7 +4,6 @@ import dev.cetera.client.CanceledException;
 import dev.cetera.client.ClientException;
 import dev.cetera.client.DeadlineException;
 import dev.cetera.client.EtcdException;
-import dev.cetera.client.transport.LeaderHint;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -46,7 +45,7 @@ record SessionDeadline(Session session, long startNanos, long timeoutNanos) {
         while (true) {
             var attemptTimeout = remaining(ATTEMPT_TIMEOUT_NANOS);
             try {
-                return LeaderHint.repeatable(() -> attempt.apply(attemptTimeout));
+                return RecipeRequests.send(() -> attempt.apply(attemptTimeout));
             } catch (EtcdException e) {
                 if (!e.mayPass()) {
                     throw e;

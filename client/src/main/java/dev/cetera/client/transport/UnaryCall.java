@@ -215,8 +215,13 @@ final class UnaryCall<Q, A> {
                 .withStreamTracerFactory(tracer);
         var timeout = settings.timeout();
         if (timeout != null) {
-            // gRPC's own deadline would arm a second timer, which wakes an event loop.
-            headers.put(TIMEOUT, timeoutText(timeout.toNanos() - (sentNanos - startNanos)));
+            long remainingNanos = timeout.toNanos() - (sentNanos - startNanos);
+            if (Context.current().getDeadline() == null) {
+                // gRPC's own deadline would arm a second timer, which wakes an event loop.
+                headers.put(TIMEOUT, timeoutText(remainingNanos));
+            } else {
+                options = options.withDeadlineAfter(remainingNanos, TimeUnit.NANOSECONDS); // gRPC sends the earlier one
+            }
         }
         target.onCallStart(attemptTask);
         var listener = new ResponseListener(target, tracer);
