@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// Confined to its serial executor, except for the methods that submit work to it.
 final class KeepAliveManager {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long SLOW_RESPONSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long MAX_RESPONSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long FIRST_RENEWAL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long INITIAL_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -129,12 +130,19 @@ final class KeepAliveManager {
     private KeepAlive register(KeptLease lease, Header header) {
         arrivals.add(new Arrival(lease, header));
         if (!isTicking) {
-            serial.execute(this::tick);
+            serial.execute(this::startTicking);
         }
         return lease;
     }
 
     // Serial executor only
+
+    /// Each lease that arrives during a tick asks for this, so it must not cost a tick for each.
+    private void startTicking() {
+        if (!isTicking) {
+            tick();
+        }
+    }
 
     private void admitArrivals() {
         for (var arrival = arrivals.poll(); arrival != null; arrival = arrivals.poll()) {
@@ -214,7 +222,7 @@ final class KeepAliveManager {
             } else if (lease.renewAtNanos - now <= 0) {
                 lease.reportRiskIfDue(now);
                 if (lease.inFlight) {
-                    isLate |= now - lease.sentNanos > Math.min(lease.ttlNanos / 6, MAX_RESPONSE_TIMEOUT_NANOS);
+                    isLate |= now - lease.sentNanos > responseTimeoutNanos(lease.ttlNanos);
                 } else {
                     found.add(lease);
                 }
@@ -224,6 +232,13 @@ final class KeepAliveManager {
                 .thenComparingLong(lease -> lease.remainingNanos(now)));
         due = new ArrayDeque<>(found);
         return isLate;
+    }
+
+    /// A lease is at risk a sixth of the TTL after its renewal was due, and a leader is then revoked. Half of that time
+    /// is left for another member, unless a healthy but distant one could not respond in the first half.
+    private static long responseTimeoutNanos(long ttlNanos) {
+        long untilRisk = ttlNanos / 6;
+        return Math.min(Math.max(untilRisk / 2, Math.min(untilRisk, SLOW_RESPONSE_NANOS)), MAX_RESPONSE_TIMEOUT_NANOS);
     }
 
     /// Returns the cause for a lease that is only presumed lost.

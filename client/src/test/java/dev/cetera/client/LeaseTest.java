@@ -81,6 +81,40 @@ class LeaseTest {
         assertThat(keepAlive.isAlive()).isTrue();
     }
 
+    /// A leader is revoked when its lease is at risk.
+    @Test
+    void oneUnresponsiveMemberPutsNoLeaseAtRisk() throws Exception {
+        var first = scope.closing(new FakeMember(1));
+        var second = scope.closing(new FakeMember(2));
+        first.keepAliveTtl.set(30);
+        second.keepAliveTtl.set(30);
+        var client = scope.closing(Client.connect(first.endpoint(), second.endpoint()));
+        Await.await("both connected", TIMEOUT, () -> client.connectedEndpoints().size() == 2);
+        client.lease().keepAlive(4, cause -> {});
+        Await.await("a renewal", TIMEOUT, () -> first.callCount("renewal") + second.callCount("renewal") > 0);
+        (first.callCount("renewal") > 0 ? first : second).unresponsive.set(true);
+        var outcome = new CompletableFuture<String>();
+
+        client.lease().keepAlive(pastGrant(5, 30, 10), new LeaseListener() {
+            @Override
+            public void onRenewed(Lease.KeepAliveResponse response) {
+                outcome.complete("renewed");
+            }
+
+            @Override
+            public void onAtRisk() {
+                outcome.complete("at risk");
+            }
+
+            @Override
+            public void onLost(EtcdException cause) {
+                outcome.complete("lost");
+            }
+        });
+
+        assertThat(outcome).succeedsWithin(TIMEOUT).isEqualTo("renewed");
+    }
+
     @Test
     void shortLeaseFailsOverInTimeDespitePendingLongLeaseRenewal() throws Exception {
         var first = scope.closing(new FakeMember(1));
