@@ -171,6 +171,18 @@ class LeaderLatchTest extends CoordinatorFixture {
     }
 
     @Test
+    void aTaskThatThrowsRunsAtMostOnceASecond() throws Exception {
+        var starts = new LinkedBlockingQueue<Long>();
+        coordinator.leader("e", Value.EMPTY, LeaderLatch.Listener.running(leadership -> {
+            starts.add(System.nanoTime());
+            throw new IllegalStateException("thrown by the test");
+        }));
+        await("two terms", () -> starts.size() >= 2);
+        long first = starts.remove();
+        assertThat(Duration.ofNanos(starts.remove() - first)).isGreaterThanOrEqualTo(Duration.ofSeconds(1));
+    }
+
+    @Test
     void aListenerThatFailsGivesUpTheLeadership() throws Exception {
         var failing = new CompletableFuture<Boolean>();
         coordinator.leader("e", Value.EMPTY, new LeaderLatch.Listener() {

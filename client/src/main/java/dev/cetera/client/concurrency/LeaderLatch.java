@@ -36,13 +36,15 @@ public final class LeaderLatch implements AutoCloseable {
     private static final long MIN_CAMPAIGN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final int MAX_DOUBLINGS = 4;
+    private static final long FAILED_TASK_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /// Set while a thread runs a listener or a task. It must not wait for a latch, which may be waiting for it.
     private static final ThreadLocal<Boolean> IS_CALLBACK = new ThreadLocal<>();
 
     /// Learns of a latch's terms. The two calls alternate, on the client's own threads, and may block.
     public interface Listener {
-        /// Called when a term begins. If it throws, the latch resigns.
+        /// Called when a term begins. If it throws, the latch resigns. A revocation waits until it returns, so
+        /// lasting work belongs in a [task][#running].
         void onElected(Election.Leadership leadership);
 
         /// Called when a term ends. Stop the leader's work before returning: only then does the latch give up
@@ -249,6 +251,9 @@ public final class LeaderLatch implements AutoCloseable {
         var current =
                 new Campaign(new Candidate(acquisitions.newSession(), WaiterQueue.exclusive(name.plus("/")), value));
         campaign = current;
+        if (listener instanceof LeaderTask task && task.takeFailure()) {
+            nextCampaignNanos = System.nanoTime() + FAILED_TASK_PAUSE_NANOS;
+        }
         long delayNanos = nextCampaignNanos - System.nanoTime();
         if (delayNanos <= 0) {
             start(current);

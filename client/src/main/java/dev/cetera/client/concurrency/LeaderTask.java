@@ -9,6 +9,7 @@ final class LeaderTask implements LeaderLatch.Listener {
     private final LeaderLatch.Task task;
     private @Nullable Thread thread;
     private volatile boolean isRevoked;
+    private volatile boolean hasFailed;
 
     LeaderTask(LeaderLatch.Task task) {
         this.task = task;
@@ -33,6 +34,7 @@ final class LeaderTask implements LeaderLatch.Listener {
             task.run(leadership);
         } catch (Throwable e) {
             if (!isRevoked) {
+                hasFailed = true;
                 LOG.log(System.Logger.Level.ERROR, "the task of the leader " + leadership.key() + " has failed", e);
             }
         }
@@ -40,6 +42,13 @@ final class LeaderTask implements LeaderLatch.Listener {
         if (!isRevoked) {
             leadership.resignAsync();
         }
+    }
+
+    /// Returns whether the task has thrown since the last call, other than for a revocation.
+    boolean takeFailure() {
+        boolean result = hasFailed;
+        hasFailed = false;
+        return result;
     }
 
     @Override
