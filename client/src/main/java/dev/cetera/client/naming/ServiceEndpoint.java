@@ -7,7 +7,6 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
-import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /// One registered instance of a service.
 ///
@@ -36,7 +35,7 @@ public record ServiceEndpoint(
     private static Map<?, ?> fields(String value) {
         try {
             return new Load(JSON).loadFromString(value.replace('\t', ' ')) instanceof Map<?, ?> map ? map : Map.of();
-        } catch (YamlEngineException | StackOverflowError e) {
+        } catch (RuntimeException | StackOverflowError e) {
             return Map.of();
         }
     }
