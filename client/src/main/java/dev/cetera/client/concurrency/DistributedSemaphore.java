@@ -6,7 +6,7 @@ import dev.cetera.client.Value;
 import java.time.Duration;
 import java.util.Optional;
 
-/// Admits a limited number of holders across processes, in request order.
+/// Admits a limited number of holders across processes. Coordinators take turns, and each serves its threads in order.
 ///
 /// ```java
 /// try (var permit = coordinator.semaphore("imports", 4).acquire()) {

@@ -17,8 +17,9 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
 
-/// A reentrant lock across processes, with a fencing token. It is granted in request order, and excludes the mutexes of
-/// this client and of etcd's Go client that have the same name. A holder of `orders/42` also blocks the lock `orders`.
+/// A reentrant lock across processes, with a fencing token. Coordinators take turns, and each serves its threads in
+/// order. It excludes the mutexes of this client and of etcd's Go client that have the same name.
+/// A holder of `orders/42` also blocks the lock `orders`.
 ///
 /// ```java
 /// var lock = coordinator.lock("locks/report");
