@@ -6,6 +6,7 @@ import com.google.common.cache.LoadingCache;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigInteger;
+import java.security.Provider;
 import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -18,6 +19,7 @@ import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.cert.CertException;
 import org.bouncycastle.cert.X509CRLHolder;
+import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.RuntimeOperatorException;
 import org.bouncycastle.operator.jcajce.JcaContentVerifierProviderBuilder;
@@ -29,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 final class Crl {
     private static final int MAX_REMEMBERED_KEYS = 64;
+
+    /// The JDK's providers do not know RSA-PSS by the name that the verifier asks for.
+    private static final Provider SIGNATURES = new BouncyCastleProvider();
 
     private final X500Principal issuer;
     private final Instant issued;
@@ -64,7 +69,8 @@ final class Crl {
 
     private static boolean verifies(byte[] der, PublicKey key) {
         try {
-            return new X509CRLHolder(der).isSignatureValid(new JcaContentVerifierProviderBuilder().build(key));
+            var verifier = new JcaContentVerifierProviderBuilder().setProvider(SIGNATURES).build(key);
+            return new X509CRLHolder(der).isSignatureValid(verifier);
         } catch (IOException | CertException | OperatorCreationException | RuntimeOperatorException _) {
             return false;
         }
