@@ -234,8 +234,8 @@ final class KeepAliveManager {
         return isLate;
     }
 
-    /// A lease is at risk a sixth of the TTL after its renewal was due, and a leader is then revoked. Half of that time
-    /// is left for another member, unless a healthy but distant one could not respond in the first half.
+    /// A lease is at risk a sixth of the TTL after its renewal was due, and a leader is then revoked. Half of that
+    /// time is left for another member, unless a healthy but distant one could not respond in the first half.
     private static long responseTimeoutNanos(long ttlNanos) {
         long untilRisk = ttlNanos / 6;
         return Math.min(Math.max(untilRisk / 2, Math.min(untilRisk, SLOW_RESPONSE_NANOS)), MAX_RESPONSE_TIMEOUT_NANOS);

@@ -289,11 +289,13 @@ class CallInvokerTest {
         var timer = Executors.newSingleThreadScheduledExecutor();
         scope.closing(timer::shutdownNow);
         kv.get("k");
-        assertThat(member.deadlines.get("Range").timeRemaining(TimeUnit.MINUTES)).isBetween(25L, 30L);
+        assertThat(member.deadlines.get("Range").timeRemaining(TimeUnit.MINUTES))
+                .isBetween(25L, 30L);
         for (long minutes : new long[] {10, 60}) {
             Context.ROOT.withDeadlineAfter(minutes, TimeUnit.MINUTES, timer).run(() -> kv.get("k"));
             long expected = Math.min(minutes, 30);
-            assertThat(member.deadlines.get("Range").timeRemaining(TimeUnit.MINUTES)).isBetween(expected - 5, expected);
+            assertThat(member.deadlines.get("Range").timeRemaining(TimeUnit.MINUTES))
+                    .isBetween(expected - 5, expected);
         }
     }
 

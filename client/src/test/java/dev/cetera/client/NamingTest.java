@@ -31,7 +31,16 @@ class NamingTest extends CoordinatorFixture {
     @Test
     void aValueWithoutAnAddressLeavesThatOfTheKey() {
         var values = List.of(
-                "", "up", "{", "[1]", "{\"Addr\":\"\"}", "{\"Addr\":7}", "!!binary x", "!!int x", "\"\\UFFFFFFFF\"", "[".repeat(100_000));
+                "",
+                "up",
+                "{",
+                "[1]",
+                "{\"Addr\":\"\"}",
+                "{\"Addr\":7}",
+                "!!binary x",
+                "!!int x",
+                "\"\\UFFFFFFFF\"",
+                "[".repeat(100_000));
         for (var value : values) {
             client.kv().put("svc/host:1", value);
             assertThat(naming.addresses("svc")).containsExactly("host:1");

@@ -69,7 +69,9 @@ final class Crl {
 
     private static boolean verifies(byte[] der, PublicKey key) {
         try {
-            var verifier = new JcaContentVerifierProviderBuilder().setProvider(SIGNATURES).build(key);
+            var verifier = new JcaContentVerifierProviderBuilder()
+                    .setProvider(SIGNATURES)
+                    .build(key);
             return new X509CRLHolder(der).isSignatureValid(verifier);
         } catch (IOException | CertException | OperatorCreationException | RuntimeOperatorException _) {
             return false;

@@ -155,8 +155,8 @@ public final class IndexSnapshot {
         return true;
     }
 
-    /// Guesses the first live key in `[first, end)` from those that the memtables have created. Returns `end` if they
-    /// have none.
+    /// Guesses the first live key in `[first, end)` from those that the memtables have created. Returns `end` if
+    /// they have none.
     byte[] guessLiveKey(byte[] first, byte[] end) {
         var guess = Objects.requireNonNullElse(active.firstCreated(first, end), end);
         for (var layer : olderLayers) {

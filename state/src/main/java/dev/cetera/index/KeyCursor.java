@@ -119,8 +119,8 @@ public final class KeyCursor {
         keysUntilSkip = count;
     }
 
-    /// Moves to the next recent key if one count shows that none before it is live. In the queue of a lock, each earlier
-    /// holder has left a deleted key, and the live ones are recent.
+    /// Moves to the next recent key if one count shows that none before it is live. In the queue of a lock, each
+    /// earlier holder has left a deleted key, and the live ones are recent.
     private boolean skipToRecentKey() throws IOException {
         var key = key();
         var target = snapshot.guessLiveKey(key, end.bytes());

@@ -164,8 +164,8 @@ final class MemTable {
             count(rootNode, first, end, revision, total);
         }
 
-        /// Returns a key in `[first, end)` that this table has created and not deleted, or null. It is the first one,
-        /// unless deletions of older keys offset it in the sums of a subtree.
+        /// Returns a key in `[first, end)` that this table has created and not deleted, or null. It is the
+        /// first one, unless deletions of older keys offset it in the sums of a subtree.
         byte @Nullable [] firstCreated(byte[] first, byte[] end) {
             return firstCreated(rootNode, first, end);
         }
@@ -187,7 +187,8 @@ final class MemTable {
                     int start = first == null ? 0 : branch.childFor(first);
                     int endIndex = end == null ? branch.children.length - 1 : branch.childFor(end);
                     for (int i = start; i <= endIndex; i++) {
-                        var key = firstCreated(branch.children[i], i == start ? first : null, i == endIndex ? end : null);
+                        var key =
+                                firstCreated(branch.children[i], i == start ? first : null, i == endIndex ? end : null);
                         if (key != null) {
                             return key;
                         }
