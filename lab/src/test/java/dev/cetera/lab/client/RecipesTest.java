@@ -139,11 +139,11 @@ class RecipesTest extends SharedMemberFixture {
     }
 
     @Test
-    void tryLockFailsIfItsKeyIsDeletedBeforeTheOwnerCheck() throws Exception {
+    void tryLockDoesNotAcquireWithAKeyThatIsDeletedMeanwhile() throws Exception {
         try (var session = Session.open(client, TTL)) {
             var otherLock = new CompletableFuture<Mutex.Held>();
             assertThat(new Mutex(session, "m").tryLock()).isPresent();
-            // Runs between the creation of the lock key, which finds an owner, and the next check.
+            // Runs after the creation of the lock key, which finds an owner.
             var slowClient = scope.closing(Client.builder()
                     .endpoints(member.endpoint())
                     .observer((method, endpoint, outcome, latency, attempts) -> {
@@ -154,7 +154,7 @@ class RecipesTest extends SharedMemberFixture {
                     })
                     .connect());
             try (var slowSession = Session.open(slowClient, TTL)) {
-                assertThatThrownBy(() -> new Mutex(slowSession, "m").tryLock()).hasMessage("mutex: session is expired");
+                assertThat(new Mutex(slowSession, "m").tryLock()).isEmpty();
             }
             assertThat(otherLock.get(30, TimeUnit.SECONDS).isAlive()).isTrue();
         }
