@@ -208,7 +208,12 @@ final class WaiterKey {
 
     /// Returns whether the key can be relied on, according to the local clock.
     boolean isAlive() {
-        return !isLost && session.isOwnLeaseAlive() && lease.isAlive();
+        return !isLost && isLeaseAlive();
+    }
+
+    /// Like [#isAlive], but ignores a deletion of the key.
+    boolean isLeaseAlive() {
+        return session.isOwnLeaseAlive() && lease.isAlive();
     }
 
     /// Returns the state of this key's lease, or `LOST` once the key cannot be relied on.

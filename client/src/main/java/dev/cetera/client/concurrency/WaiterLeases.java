@@ -98,16 +98,17 @@ final class WaiterLeases {
     }
 
     /// Loses the session if the key of a lease no longer holds its lock. A restore can keep the lease, the cluster ID
-    /// and a rising revision, so nothing else shows that.
+    /// and a rising revision, so nothing else shows that. A key whose deletion is known counts too until it is
+    /// released, because its holder may only be following the session.
     private void verifyHeldKey(long leaseId) {
         var held = heldKeys.get(leaseId);
-        if (held == null || !held.isAlive()) {
+        if (held == null || !held.isLeaseAlive()) {
             return;
         }
         var unused = held.stillHolds().whenComplete((holds, failure) -> {
             if (failure instanceof EtcdException cause && cause.mayPass()) {
                 pool.client().later(() -> verifyHeldKey(leaseId), LeasePool.RETRY_DELAY);
-            } else if (failure == null && !holds && held.isAlive()) {
+            } else if (failure == null && !holds && held.isLeaseAlive()) {
                 onLost.accept(new ClientException(ClientException.Reason.LOCK_LOST));
             }
         });
