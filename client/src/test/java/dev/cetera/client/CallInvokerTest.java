@@ -31,6 +31,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -289,14 +290,16 @@ class CallInvokerTest {
         var timer = Executors.newSingleThreadScheduledExecutor();
         scope.closing(timer::shutdownNow);
         kv.get("k");
-        assertThat(member.deadlines.get("Range").timeRemaining(TimeUnit.MINUTES))
-                .isBetween(25L, 30L);
+        assertThat(minutesLeft(member)).isBetween(25L, 30L);
         for (long minutes : new long[] {10, 60}) {
             Context.ROOT.withDeadlineAfter(minutes, TimeUnit.MINUTES, timer).run(() -> kv.get("k"));
             long expected = Math.min(minutes, 30);
-            assertThat(member.deadlines.get("Range").timeRemaining(TimeUnit.MINUTES))
-                    .isBetween(expected - 5, expected);
+            assertThat(minutesLeft(member)).isBetween(expected - 5, expected);
         }
+    }
+
+    private static long minutesLeft(FakeMember member) {
+        return Objects.requireNonNull(member.deadlines.get("Range")).timeRemaining(TimeUnit.MINUTES);
     }
 
     /// Authentication may be enabled after the client has connected.
