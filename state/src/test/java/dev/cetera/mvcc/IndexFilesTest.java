@@ -200,7 +200,7 @@ class IndexFilesTest {
         var result = ScanMeter.run(units::addAndGet, () -> queue.range(ALL));
 
         assertThat(result.kvs()).extracting(KeyValue::key).containsExactly(key(holders - 1));
-        assertThat(units).hasValueBetween(1, 2 * StoreLimits.DEFAULTS.index().scannedTombstones());
+        assertThat(units).hasValueBetween(1, 2L * StoreLimits.DEFAULTS.index().scannedTombstones());
     }
 
     @Test
